@@ -56,7 +56,7 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 			panic(fmt.Sprintf("client: Service.Register has already added a handler for %q", uri))
 		}
 		s.declaredKeys[key] = true
-		candidate := s.leaseCandidates.add(uri, key)
+		candidate := s.leaseCandidates.add(uri, all)
 		bind := func(ctx context.Context) (*binding, error) {
 			r := s.client.newRegistration(uri, handler, []Options{all})
 			r.tracksActivity = true

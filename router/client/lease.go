@@ -55,7 +55,13 @@ func (i *Invocation) Term() uint64 {
 // If the registration ends first, it returns the registration's Err. It reports other errors to
 // Config.OnError, or else with log/slog, and goes on trying.
 func (r *Registration) WhileActive(ctx context.Context, job func(ctx context.Context, lease *Lease)) error {
-	once := func(s *session) error { return r.leaseOnce(ctx, s, job) }
+	once := func(s *session) error {
+		err := r.leaseOnce(ctx, s, job)
+		if errors.Is(err, ErrInvalidArgument) {
+			return &missingServiceError{realm: r.c.cfg.Realm, procedures: []manifestEntry{newManifestEntry(r.uri, r.options)}}
+		}
+		return err
+	}
 	return r.c.leaseLoop(ctx, r, once, func() time.Duration { return 0 })
 }
 
@@ -109,6 +115,11 @@ func (r *Registration) hasEnded() bool {
 }
 
 func (c *Client) reportLeaseError(err error) {
+	_, hasManifest := errors.AsType[*missingServiceError](err)
+	if hasManifest && (c.cfg.OnError == nil || c.logsRetries) {
+		slog.Warn(err.Error()) // the default logger would escape the manifest's line breaks in an attribute
+		return
+	}
 	if c.cfg.OnError == nil {
 		slog.Warn("background job cannot run", "error", err)
 	}

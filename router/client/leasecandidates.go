@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -27,7 +26,7 @@ type leaseCandidates struct {
 
 // leaseCandidate holds the registration state of a procedure that a Service may name in its lease requests.
 type leaseCandidate struct {
-	uri string
+	manifestEntry
 	// key is the procedure's patternKey.
 	key string
 	// warned is true once the client has logged that the jobs cannot run until this procedure is registered. Only the
@@ -41,8 +40,8 @@ type leaseCandidate struct {
 }
 
 // add appends uri to the procedures that a Service may name in its lease requests, and returns the new entry.
-func (c *leaseCandidates) add(uri, key string) *leaseCandidate {
-	added := &leaseCandidate{uri: uri, key: key}
+func (c *leaseCandidates) add(uri string, options Options) *leaseCandidate {
+	added := &leaseCandidate{manifestEntry: newManifestEntry(uri, options), key: patternKey(uri, options)}
 	c.all = append(c.all, added)
 	return added
 }
@@ -61,7 +60,7 @@ func isRefusalWithoutLease(err error) bool {
 }
 
 // leaseOnce requests the lease and, if it is granted, runs job once. The request names the previously chosen procedure, or
-// else the first procedure that has a lease. If no procedure has a lease, leaseOnce returns the first refusal.
+// else the first procedure that has a lease. If no procedure has a lease, leaseOnce returns a missingServiceError.
 func (c *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {
 	if c.chosen != nil {
 		err := c.chosen.leaseOnce(ctx, s, job)
@@ -70,7 +69,6 @@ func (c *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(co
 		}
 		c.chosen = nil // the procedure has no lease any more
 	}
-	var firstRefusal error
 	for _, candidate := range c.all {
 		if candidate.refusedWithoutLease.Load() {
 			continue
@@ -82,9 +80,12 @@ func (c *leaseCandidates) leaseOnce(ctx context.Context, s *session, job func(co
 		if !errors.Is(err, ErrInvalidArgument) && !isRefusalWithoutLease(err) {
 			return err
 		}
-		firstRefusal = cmp.Or(firstRefusal, err)
 	}
-	return cmp.Or(firstRefusal, errNotRegistered)
+	missing := &missingServiceError{realm: s.c.cfg.Realm}
+	for _, candidate := range c.all {
+		missing.procedures = append(missing.procedures, candidate.manifestEntry)
+	}
+	return missing
 }
 
 func (c *leaseCandidate) leaseOnce(ctx context.Context, s *session, job func(context.Context, *Lease)) error {

@@ -170,3 +170,22 @@ func sizeLimit(t *testing.T, f *fixture) {
 		t.Errorf("an unrelated call ended with %+v, want it to stay open", answers)
 	}
 }
+
+const plainPool = `---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampProcedure
+metadata: {name: work}
+spec: {clusterRef: {name: contract}, realm: realm1, uri: com.pool.work, invoke: roundrobin}
+`
+
+// A handler that names no policy takes that of a WampProcedure, whose enforcement is Require.
+func declaredPolicy(t *testing.T, f *fixture) {
+	f.start(setup{documents: plainPool})
+	f.service("one", "POOL=1")
+	f.service("two", "POOL=1")
+	caller := f.caller()
+	first := caller.probe("com.pool.work").Instance
+	if second := caller.probe("com.pool.work").Instance; second == first {
+		t.Errorf("%q answered two calls in a row, want the instances to take turns", first)
+	}
+}

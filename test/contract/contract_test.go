@@ -39,6 +39,8 @@ var scenarios = []struct {
 	{"CallBackAtSIGTERM", callBackAtSIGTERM, false},
 	{"EventHandlerAtSIGTERM", eventHandlerAtSIGTERM, false},
 	{"UnlistedProcedure", unlistedProcedure, false},
+	{"UndeclaredJob", undeclaredJob, false},
+	{"DeclaredPolicy", declaredPolicy, false},
 	{"RefusedProcedure", refusedProcedure, false},
 	{"TwoServices", twoServices, false},
 	{"FailingJob", failingJob, false},

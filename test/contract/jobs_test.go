@@ -1,6 +1,8 @@
 package contract
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -135,6 +137,27 @@ func unlistedProcedure(t *testing.T, f *fixture) {
 		_, err := peer.Call(t.Context(), "wamp.registration.switchover", client.Kwargs{"service": "billing", "to": "two"})
 		return err == nil
 	})
+	two.first("job_started", "")
+}
+
+// A job that no declaration can elect logs a manifest, even in an instance whose registration is refused. That manifest makes
+// the job run, and fail over, without a restart.
+func undeclaredJob(t *testing.T, f *fixture) {
+	const printedManifest = `(?s)apiVersion: .*\n  - \{[^\n]*\}\n`
+	f.start(setup{})
+	one := f.service("one", "POOL=1", "JOBS=steady")
+	manifest := one.awaitLog(printedManifest)
+	two := f.launch("service", "two", "POOL=1", "JOBS=steady")
+	if other := two.awaitLog(printedManifest); other != manifest {
+		t.Errorf("the instances logged %q and %q, want the same manifest", manifest, other)
+	}
+
+	declared, err := os.ReadFile(filepath.Join(f.dir, "documents.yaml"))
+	must.Succeed(t, err)
+	f.write("documents.yaml", string(declared)+"---\n"+strings.Replace(manifest, "my-cluster", "contract", 1))
+	one.first("job_started", "")
+	two.first("ready", "")
+	one.stop()
 	two.first("job_started", "")
 }
 

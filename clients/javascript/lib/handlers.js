@@ -289,7 +289,7 @@ class Handlers {
     if (delayed) return;
     const candidates = procedures.filter((procedure) => !procedure.refusedWithoutLease);
     const refused = candidates.findIndex((procedure) => !procedure.isOpen(session));
-    jobs.offer(session, refused < 0 ? candidates : candidates.slice(0, refused));
+    jobs.offer(session, refused < 0 ? candidates : candidates.slice(0, refused), refused >= 0);
     const awaited = refused === 0 && refusals.has(candidates[0]) ? candidates[0] : undefined;
     if (awaited && awaited !== this.#procedureBlockingJobs) this.#run.logger.warn(`no job runs until ${awaited.uri} is registered`);
     this.#procedureBlockingJobs = awaited;

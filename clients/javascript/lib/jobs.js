@@ -102,26 +102,36 @@ class Jobs {
   #failed = false;
   /** The error URI of the last logged refusal of the lease. */
   #refusal = '';
+  /** True if a procedure that may have a lease is not registered, and so is missing from #candidates. */
+  #awaitsRegistration = false;
+  #missingService;
+  /** True if #missingService has been logged since the last accepted lease request. */
+  #loggedMissingService = false;
   #progress = new Progress();
 
   /**
    * @param {Job[]} jobs
    * @param {Owner} owner
    * @param {Flag} stopping
+   * @param {string} missingService the warning for a program whose procedures all lack a lease
    */
-  constructor(jobs, owner, stopping) {
+  constructor(jobs, owner, stopping, missingService) {
     this.#jobs = jobs.map((run) => ({ run, running: false, due: 0, backoff: FIRST_BACKOFF }));
     this.#owner = owner;
     this.#stopping = stopping;
     this.#logger = owner.logger;
+    this.#missingService = missingService;
   }
 
   /**
    * Sets the session, and the registered procedures whose lease the jobs may take, in the order of their declaration.
    * @param {Session | undefined} session
    * @param {Procedure[]} registered
+   * @param {boolean} awaitsRegistration whether a further procedure may have a lease, but is not registered
    */
-  offer(session, registered) {
+  offer(session, registered, awaitsRegistration = false) {
+    if (session && registered.length === 0 && !awaitsRegistration) this.#logMissingService();
+    this.#awaitsRegistration = awaitsRegistration;
     this.#session = registered.length > 0 ? session : undefined;
     this.#candidates = registered;
     this.#leaseless.clear();
@@ -180,7 +190,8 @@ class Jobs {
     this.#candidates = [...this.#candidates.filter((other) => other !== procedure), procedure];
     const refusal = this.#leaseless.get(this.#candidates[0]);
     if (!refusal) return true;
-    this.#logRefusal(refusal);
+    if (this.#awaitsRegistration) this.#logRefusal(refusal);
+    else this.#logMissingService();
     this.#leaseless.clear();
     return false;
   }
@@ -277,6 +288,7 @@ class Jobs {
     try {
       const [, , , [answer]] = await this.#call(session, procedure, 'wamp.service.lease', { wait: true });
       this.#refusal = '';
+      this.#loggedMissingService = false;
       this.#leaseless.clear();
       return { held: answer.held, term: answer.term, recalled: answer.release, until: sent + USABLE_LEASE_FRACTION * answer.duration };
     } catch (error) {
@@ -292,6 +304,11 @@ class Jobs {
   #logRefusal(error) {
     if (error.error !== this.#refusal) this.#logger.warn(`no lease: ${error.message}`);
     this.#refusal = error.error;
+  }
+
+  #logMissingService() {
+    if (!this.#loggedMissingService) this.#logger.warn(this.#missingService);
+    this.#loggedMissingService = true;
   }
 
   /**

@@ -10,6 +10,7 @@ const { Handlers } = require('./handlers');
 const { Jobs } = require('./jobs');
 const { LocalSession } = require('./local');
 const { Losses } = require('./losses');
+const { missingService } = require('./manifest');
 const { CALL } = require('./messages');
 const { platform } = require('./node/index');
 const { Publisher } = require('./publications');
@@ -147,7 +148,7 @@ class Run {
     if (jobs.length > 0 && procedures.size === 0) {
       throw new Error('a job needs a procedure, which names the WampService whose lease it takes');
     }
-    if (jobs.length > 0) this.#jobs = new Jobs(jobs, this, this.stopping);
+    if (jobs.length > 0) this.#jobs = new Jobs(jobs, this, this.stopping, missingService(this.#settings.realm, [...procedures.values()]));
     this.#previous = previous;
     this.#stoppingRun = previous;
     void previous?.running?.then(() => {

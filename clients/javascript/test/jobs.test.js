@@ -137,7 +137,36 @@ test('a refusal is logged once', async (t) => {
   service.job(steady);
   const peer = await join();
   await peer.acceptRegistration();
-  for (let i = 0; i < 2; i++) peer.send(ERROR, CALL, (await peer.expect(CALL, LEASE))[1], {}, 'wamp.error.invalid_argument');
+  for (let i = 0; i < 2; i++) peer.send(ERROR, CALL, (await peer.expect(CALL, LEASE))[1], {}, 'wamp.error.no_such_procedure');
   await peer.expect(CALL, LEASE);
   assert.equal(log.filter((line) => line.includes('no lease')).length, 1);
+});
+
+test('a job without a declaration logs its manifest once', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.procedure('com.p', () => 1, { invoke: 'random' });
+  service.procedure('com.other', () => 1);
+  service.procedure('com.all.', () => 1, { match: 'prefix', invoke: 'random' });
+  service.job(steady);
+  const peer = await join();
+  for (const registration of [1, 2, 3]) await peer.acceptRegistration(registration);
+  for (let i = 0; i < 6; i++) peer.send(ERROR, CALL, (await peer.expect(CALL, LEASE))[1], {}, 'wamp.error.invalid_argument');
+  await peer.expect(CALL, LEASE);
+  const warnings = log.filter((line) => line.includes('kind: WampService'));
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /\n {2}realm: "realm1"\n {2}invoke: random /);
+  assert.equal(warnings[0].split('  procedures:\n')[1], '  - {uri: "com.p", match: exact}\n  - {uri: "com.all.", match: prefix}');
+});
+
+test('a job whose undeclared procedure is refused logs its manifest once', async (t) => {
+  const { service, join, log } = await setUp(t);
+  service.procedure('com.p', () => 1);
+  service.job(steady);
+  const peer = await join();
+  for (let i = 0; i < 3; i++) {
+    peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], { x_no_lease: true }, 'wamp.error.procedure_already_exists');
+  }
+  const warnings = log.filter((line) => line.includes('kind: WampService'));
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /\n {2}invoke: first /);
 });

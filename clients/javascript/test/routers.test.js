@@ -81,7 +81,7 @@ test('a job runs under the first procedure with a lease', async (t) => {
   assert.deepEqual(requests().map((request) => request[4]), [['com.unlisted'], ['com.listed']]);
   peer.send(RESULT, requests()[1][1], {}, [GRANT]);
   await until(() => term === 1);
-  assert.doesNotMatch(log.join(), /no lease/);
+  assert.doesNotMatch(log.join(), /no lease|no job runs/);
 });
 
 for (const refused of ['registration', 'lease']) {

@@ -19,7 +19,7 @@ class JobPausesTest(unittest.IsolatedAsyncioTestCase):
             raise TimeoutError("no database")
 
         job = Job(failing)
-        jobs = Jobs([job], [], ContextVar("lease"), asyncio.Event())
+        jobs = Jobs([job], [], "realm1", ContextVar("lease"), asyncio.Event())
         pauses = []
         with mock.patch("wamp_service._jobs.time", monotonic=lambda: now), self.assertLogs("wamp_service"):
             for _ in range(len(runs)):

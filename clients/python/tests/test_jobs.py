@@ -198,6 +198,6 @@ class JobsTest(RouterTest):
         peer = await self.join()
         await peer.accept_registration()
         for _ in range(2):
-            peer.send(ERROR, CALL, (await peer.expect_call(LEASE))[1], {}, "wamp.error.invalid_argument")
+            peer.send(ERROR, CALL, (await peer.expect_call(LEASE))[1], {}, "wamp.error.no_such_procedure")
         await peer.expect_call(LEASE)
         self.assertEqual("".join(self.log).count("no lease"), 1)

@@ -8,7 +8,7 @@ from unittest import mock
 
 from wamp_service import Service
 
-from .router import ERROR, INVOCATION, REGISTER, SUBSCRIBE, SUBSCRIBED, RouterTest, soon
+from .router import CALL, ERROR, INVOCATION, REGISTER, SUBSCRIBE, SUBSCRIBED, RouterTest, soon
 
 DENIED = "wamp.error.not_authorized"
 TIMER = """
@@ -50,6 +50,32 @@ class ReportsTest(RouterTest):
         for _ in range(3):
             peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, DENIED)
         self.assertEqual(self.log.count("no job runs until com.p is registered"), 1)
+
+    async def test_job_without_a_declaration_logs_its_manifest_once(self) -> None:
+        self.service.procedure("com.p", invoke="random")(print)
+        self.service.procedure("com.other")(print)
+        self.service.procedure("com.all.", match="prefix", invoke="random")(print)
+        self.service.job(print)
+        peer = await self.join()
+        for registration in 1, 2, 3:
+            await peer.accept_registration(registration)
+        for _ in range(6):
+            peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, "wamp.error.invalid_argument")
+        await peer.expect(CALL)
+        [warning] = [line for line in self.log if "kind: WampService" in line]
+        self.assertIn('\n  realm: "realm1"\n  invoke: random ', warning)
+        entries = '  - {uri: "com.p", match: exact}\n  - {uri: "com.all.", match: prefix}'
+        self.assertEqual(warning.split("  procedures:\n")[1], entries)
+
+    async def test_job_whose_undeclared_procedure_is_refused_logs_its_manifest_once(self) -> None:
+        self.service.procedure("com.p")(print)
+        self.service.job(print)
+        peer = await self.join()
+        for _ in range(3):
+            request = await peer.expect(REGISTER)
+            peer.send(ERROR, REGISTER, request[1], {"x_no_lease": True}, "wamp.error.procedure_already_exists")
+        [warning] = [line for line in self.log if "kind: WampService" in line]
+        self.assertIn("\n  invoke: first ", warning)
 
     async def test_long_wait_for_a_thread_names_the_option(self) -> None:
         self.service = Service(self.address, threads=2, redial_after=60)

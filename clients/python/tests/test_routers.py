@@ -108,7 +108,7 @@ class RoutersTest(RouterTest):
         self.assertEqual(request[4], ["com.listed"])
         peer.send(RESULT, request[1], {}, [{"held": True, "term": 1, "release": False, "duration": 600_000}])
         await self.until(lambda: leases)
-        self.assertNotIn("no lease", "".join(self.log))
+        self.assertNotRegex("".join(self.log), "no lease|no job runs")
 
     async def test_stop_ends_the_job_and_serves_until_it_has_handed_over(self) -> None:
         @self.service.procedure("com.p")

@@ -16,6 +16,7 @@ from typing import Any
 
 from . import _messages
 from ._errors import INVALID_ARGUMENT, CallError, SessionLostError
+from ._manifest import missing_service
 from ._procedures import Procedure
 from ._progress import Progress
 from ._session import Session
@@ -118,10 +119,16 @@ class Jobs:
     """Runs jobs whenever this instance is active. It outlives sessions, so that no job runs twice in this process."""
 
     def __init__(
-        self, jobs: list[Job], procedures: list[Procedure], current: ContextVar[Any], stopping: asyncio.Event
+        self,
+        jobs: list[Job],
+        procedures: list[Procedure],
+        realm: str,
+        current: ContextVar[Any],
+        stopping: asyncio.Event,
     ) -> None:
         self._jobs = jobs
         self._procedures = procedures  # in the order of their declaration
+        self._realm = realm
         # The procedure named in the last accepted lease request. It remains chosen while it is unregistered, because
         # another procedure may belong to another WampService, and the job would then run twice.
         self._chosen: Procedure | None = None
@@ -135,6 +142,7 @@ class Jobs:
         # True if a job has failed since the last lease request. The next request reports that for the service's status.
         self._failed = False
         self._refusal = ""  # the error URI of the last logged refusal of the lease
+        self._logged_missing_service = False  # since the last accepted lease request
         self._progress = Progress()
         # The procedure that must be registered before the jobs can request their lease.
         self._blocking_procedure: Procedure | None = None
@@ -152,7 +160,7 @@ class Jobs:
             session = self._session
             pause = min(job.due for job in self._jobs) - time.monotonic()
             procedure = self._lease_procedure(session) if session and not session.retired.is_set() else None
-            self._log_blocking_procedure(session)
+            self._log_obstacle(session)
             if not session or not procedure:
                 self._session_changed.clear()
                 await wait_any(self._session_changed, self._stopping)
@@ -175,11 +183,13 @@ class Jobs:
         candidates = self._candidates(session)
         return candidates[0] if candidates and candidates[0].is_open(session) else None
 
-    def _log_blocking_procedure(self, session: Session | None) -> None:
-        """Logs the procedure whose registration the jobs wait for, once for each wait."""
+    def _log_obstacle(self, session: Session | None) -> None:
+        """Logs the registration or the WampService that the jobs wait for, once for each wait."""
         if not session or session.retired.is_set() or session.router_stopping.is_set():
             return
         candidates = self._candidates(session)
+        if not candidates:
+            self._log_missing_service()
         awaited = candidates[0] if candidates and not candidates[0].is_open(session) else None
         if awaited and awaited is not self._blocking_procedure:
             log.warning("no job runs until %s is registered", awaited.uri)
@@ -214,7 +224,10 @@ class Jobs:
         candidates = self._candidates(session)
         if candidates and candidates[0].is_open(session):
             return True
-        self._log_refusal(next(iter(self._leaseless.values())))
+        if candidates:
+            self._log_refusal(next(iter(self._leaseless.values())))
+        else:
+            self._log_missing_service()
         # Try all procedures again next time, because a WampService for one of them may be created later.
         self._leaseless.clear()
         return False
@@ -313,6 +326,7 @@ class Jobs:
                 self._log_refusal(error)
             return None
         self._refusal = ""
+        self._logged_missing_service = False
         self._chosen = procedure
         self._leaseless.clear()
         answer = result[3][0]
@@ -324,6 +338,11 @@ class Jobs:
         if error.error != self._refusal:
             log.warning("no lease: %s", error)
         self._refusal = error.error
+
+    def _log_missing_service(self) -> None:
+        if not self._logged_missing_service:
+            log.warning("%s", missing_service(self._realm, [procedure.declaration for procedure in self._procedures]))
+        self._logged_missing_service = True
 
     async def _release(self, session: Session, procedure: Procedure) -> None:
         if session.retired.is_set():

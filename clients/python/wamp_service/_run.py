@@ -195,7 +195,8 @@ class Run:
             self.subscriptions.add(handler)
         if declared.jobs:
             jobs = [Job(function) for function in declared.jobs]
-            self._jobs = Jobs(jobs, list(self._procedures.values()), self.runtime.current, self.stopping)
+            procedures = list(self._procedures.values())
+            self._jobs = Jobs(jobs, procedures, self._settings.realm, self.runtime.current, self.stopping)
         # Not status.set, because listeners must run on the event loop. _run notifies them.
         self.status.state = "connecting"
         self.loop = loop

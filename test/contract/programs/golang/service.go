@@ -13,6 +13,9 @@ import (
 
 func billing() *client.Service {
 	service := client.NewService()
+	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
+		service.Job(job(service, name))
+	}
 	if os.Getenv("LEDGER") == "1" {
 		service.Procedure("com.ledger.book", timed(service, wait))
 		service.Procedure("com.search.find", timed(service, wait))
@@ -56,9 +59,6 @@ func billing() *client.Service {
 	})
 	if os.Getenv("LISTEN") == "1" {
 		addSubscriptions(service)
-	}
-	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
-		service.Job(job(service, name))
 	}
 	if os.Getenv("ACTIVE") == "1" {
 		go watchActive(service)

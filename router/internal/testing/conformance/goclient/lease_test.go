@@ -2,7 +2,9 @@ package goclient_test
 
 import (
 	"context"
+	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -113,9 +115,59 @@ func TestWhileActiveReportsAMissingDeclaration(t *testing.T) {
 		if err := registration.WhileActive(ctx, func(context.Context, *client.Lease) { t.Error("the job ran although no service is declared") }); err != nil {
 			t.Error(err)
 		}
-		if err := receive(t, failures); len(failures) > 0 || !strings.Contains(err.Error(), "no lease for com.example.echo") {
-			t.Errorf("OnError got %v and %d more errors, want only \"no lease for com.example.echo\"", err, len(failures))
+		err := receive(t, failures)
+		if len(failures) > 0 || !errors.Is(err, client.ErrInvalidArgument) || !strings.Contains(err.Error(), `- {uri: "com.example.echo", match: exact}`) {
+			t.Errorf("OnError got %v and %d more errors, want only the manifest for com.example.echo", err, len(failures))
 		}
+	})
+}
+
+// Both instances report the manifest once: the one whose lease is refused, and the one whose registration is. That manifest
+// starts the job, and keeps the policy of a procedure that names another one.
+func TestJobWithoutADeclarationReportsItsManifest(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
+		events := make(chan string, 10)
+		reports := make(chan string, 100)
+		start := func(name string, withPool bool) (stop func()) {
+			service := client.NewService(func(cfg *client.Config) {
+				*cfg = virtual(c, 0)
+				cfg.Instance = name
+				cfg.OnError = func(err error) {
+					if errors.Is(err, client.ErrInvalidArgument) {
+						reports <- err.Error()
+					}
+				}
+			})
+			service.Procedure("com.example.echo", echo)
+			service.Procedure("com.example.all.", echo, client.RegisterOptions{Match: client.MatchPrefix})
+			if withPool {
+				service.Procedure("com.pool.echo", echo, client.RegisterOptions{Invoke: client.InvokeRandom})
+			}
+			service.Job(reportingJob(name, events))
+			ctx, cancel := context.WithCancel(t.Context())
+			var running sync.WaitGroup
+			running.Go(func() { _ = service.Run(ctx) })
+			t.Cleanup(running.Wait)
+			time.Sleep(10 * time.Second)
+			return cancel
+		}
+		stopOne := start("one", true)
+		start("two", false)
+		if len(reports) != 2 {
+			t.Fatalf("got %d reports, want one of each instance", len(reports))
+		}
+		report := <-reports
+		if other := <-reports; other != report {
+			t.Errorf("the instances reported %q and %q, want the same manifest", report, other)
+		}
+
+		_, manifest, _ := strings.Cut(report, "\n")
+		c.Declare(routertest.OpenRealm + "---\n" + strings.Replace(manifest, "my-cluster", "test", 1))
+		expectEvents(t, events, "one begins")
+		time.Sleep(10 * time.Second)
+		stopOne()
+		expectEvents(t, events, "one ends", "two begins")
 	})
 }
 

@@ -10,7 +10,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // authextra.instance in HELLO, or else from the parameter instance in the URL.
 type Failover struct {
 	// unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
-	// long. A callee that is merely busy is not affected. A duration from 2s to 1h.
+	// long. A callee that is merely busy is not affected. A duration from 2s to 1h. Without failover, the open calls of
+	// such a callee end after 10s, if another callee has or asks for its procedure.
 	// +optional
 	// +kubebuilder:default="3s"
 	// +kubebuilder:validation:Type=string
@@ -19,8 +20,9 @@ type Failover struct {
 	UnreachableAfter *metav1.Duration `json:"unreachableAfter,omitempty"`
 	// unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
 	// processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
-	// the callee's process. A duration from 1s to 1h. If unset, with invoke first or last, the active callee is
-	// disconnected after 10s, but only if it has a standby. Otherwise only limits.keepAlive applies.
+	// the callee's process. A duration from 1s to 1h. If unset, an active callee is disconnected after 10s, but only if
+	// it has a standby, and a worker's open idempotent calls are sent to another one too. A pool skips a worker after 2s
+	// in any case.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

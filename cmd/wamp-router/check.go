@@ -125,7 +125,7 @@ func (o *checkOptions) report(out io.Writer, c *checkedCluster) error {
 			printNote(out, "realm "+realm.Spec.Realm+": "+narrowed)
 		}
 	}
-	for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs),
+	for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), queueNotes(docs),
 		poolNotes(docs), proxyNotes(c.trustedProxies, docs), c.notes, docs.Notes, docs.Ignored) {
 		printNote(out, note)
 	}

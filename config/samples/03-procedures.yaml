@@ -1,5 +1,5 @@
 # The five invocation policies. Callees register these URIs with the same policy.
-# failover: {} disconnects a callee whose node is lost within seconds, so that its open calls do not hang.
+# failover: {} disconnects a callee whose node is lost after 3 s.
 
 # Every call goes to the callee that registered next after the one before.
 apiVersion: wamp-operator.io/v1alpha1

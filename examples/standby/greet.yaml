@@ -6,6 +6,6 @@ spec:
   realm: realm1
   uri: com.example.greet
   invoke: first      # one callee is active, the others stand by
-  failover: {}       # a callee that freezes or loses its node is disconnected, so its calls do not hang
+  failover: {}       # routers elect the active callee, and disconnect one that freezes or loses its node
   timeout: 30s
   idempotent: true   # a call that is lost with its callee goes to the standby

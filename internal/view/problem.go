@@ -62,9 +62,6 @@ const (
 	// JobNotRunning means that no instance has held the lease for 8 s, although one asks for it. Its alert is
 	// `WampServiceUnstable`.
 	JobNotRunning Reason = "JobNotRunning"
-	// CallsHang means that an unreachable callee has open calls. They hang, because the WampProcedure sets neither `failover` nor
-	// `timeout`.
-	CallsHang Reason = "CallsHang"
 	// CalleeFrozen means that a callee has unanswered calls, and has answered no ping for 8 s. See
 	// docs/policies.md#frozen-callees.
 	CalleeFrozen Reason = "CalleeFrozen"
@@ -84,7 +81,7 @@ const (
 // bySeverity lists the reasons for problems, the most severe first.
 var bySeverity = []Reason{
 	RouterFull, AuthenticatorMissing, AuthenticatorSilent, NoCallee, NoUsableCallee, ProceduresMissing,
-	CalleeFrozen, CallsUnserved, CallsDenied, CallsFail, CallsHang, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
+	CalleeFrozen, CallsUnserved, CallsDenied, CallsFail, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
 	CalleeCrashes, CallsSlow, CalleeRefused, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
 }
 

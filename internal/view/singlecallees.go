@@ -41,7 +41,7 @@ func FrozenCalleesProblem(subject Subject, router string, callees []FrozenCallee
 	slices.Sort(names)
 	p.Cause = abbreviateList(names)
 	p.Text = fmt.Sprintf("%s at %s left %s and a ping unanswered: the process is stopped or cut off, or a handler blocks its event loop. "+
-		"Restart it, or set failover.unresponsiveAfter in a WampProcedure or WampService, so that routers disconnect such a callee.",
+		"Restart it. Routers disconnect such a callee early only if a WampProcedure or WampService has failover.unresponsiveAfter.",
 		p.Cause, router, phrase.Count(calls, "call"))
 	return p
 }

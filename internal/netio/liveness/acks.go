@@ -34,6 +34,8 @@ type tcpAckTracker struct {
 	untilUnreachable time.Duration // time left until the host is unreachable; 0 if unknown
 	// unreachable stays set until the host answers.
 	unreachable bool
+	// answered is true if the last sample showed an answer from the peer.
+	answered bool
 }
 
 // observe adds a sample of the TCP state. elapsed is the time since the previous sample.
@@ -41,9 +43,11 @@ func (a *tcpAckTracker) observe(s socket.TCPState, elapsed time.Duration) {
 	// While data is in flight and the peer's window is open, only an acknowledgement proves that the peer is reachable. The
 	// peer's own retransmissions also arrive over a path that is broken in one direction.
 	arrived := s.Segments != a.segments && (!s.InFlight || !s.WindowOpen)
-	if a.segments == 0 || arrived || s.Progress != a.stateAtLastAnswer.Progress {
+	answered := a.segments == 0 || arrived || s.Progress != a.stateAtLastAnswer.Progress
+	if answered {
 		a.restart(s)
 	}
+	a.answered = answered
 	if a.waiting {
 		a.silence += elapsed
 		if s.Sent != a.sent && s.WindowOpen {

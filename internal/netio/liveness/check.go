@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// pingAfter is how long a callee may send nothing before it is pinged, if it has a ping timeout (Limits.pingTimeout).
+	// pingAfter is how long a callee may send nothing before it is pinged, if it has a ping timeout (Limits.Unresponsive).
 	// That timeout runs from the ping, so a handler may block for its full length. After a new call the ping is sent sooner.
 	pingAfter = interval * 3 / 2
 	// A callee without an open call keeps no caller waiting, so it is pinged less often: after a silence of its ping timeout
@@ -14,6 +14,13 @@ const (
 	// silent for that long.
 	idlePingsPerLimit = 8
 	maxIdlePingAfter  = 1250 * time.Millisecond
+	// rivalPingAfter is how long a callee with a rival may send nothing before it is pinged. A callee that answers a call
+	// every second is never pinged. Idle callees are pinged less often if that would take more than maxIdlePingRate pings a
+	// second.
+	rivalPingAfter  = time.Second
+	maxIdlePingRate = 1000
+	// lonePingAfter replaces rivalPingAfter for a callee that has an open call and no rival. That ping serves only the status.
+	lonePingAfter = 5 * time.Second
 	// probeAfter is how long a callee's host may have no TCP data to acknowledge before the router probes it. It applies if
 	// the callee's open calls could go to another callee. With one and a half check intervals, the second periodic check
 	// sends the probe, even if it runs a little early. So the failure of a host is noticed within three intervals plus
@@ -27,8 +34,8 @@ const (
 	// firstProbeAfter is the earliest time at which the kernel sends a keep-alive probe, measured from the check that
 	// noticed the last input.
 	firstProbeAfter = time.Second - interval
-	// These intervals apply to an idle callee whose host is probed, but which has no timeout after which it is disconnected
-	// (Limits.Probed). It gets a TCP keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery.
+	// These intervals apply to an idle callee whose host is probed, but which has no timeout after which it is disconnected.
+	// It gets a TCP keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery.
 	// While its host is unreachable it is probed every unreachableProbeInterval, so that the kernel ends the connection no
 	// sooner than with the default keep-alive.
 	idleProbeEvery           = time.Second
@@ -52,14 +59,19 @@ type calleeChecker struct {
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
 	sinceSample time.Duration
-	// nothingUnanswered is true if the callee has liveness limits, and no output, call, ping or probe was unanswered when
-	// its TCP state was last read.
+	// nothingUnanswered is true if the callee's host had acknowledged all output and probes when its TCP state was last read,
+	// and nothing else called for a sample at each check.
 	nothingUnanswered bool
-	suspicion         suspectState
+	// hasCall is true if the callee had an unanswered call at the last sample.
+	hasCall   bool
+	hasRival  bool
+	rivalAge  time.Duration // time since Callee.HasRival was last called
+	hostQuery hostQuery
+	suspicion suspectState
 	// unreachable is true if the callee was last reported as unreachable.
 	unreachable bool
-	// unresponsive is true if the callee was last reported as unresponsive.
-	unresponsive bool
+	// silence is the last argument of Callee.GiveWay.
+	silence Silence
 }
 
 // run checks the callee once, and reports whether it needs another check.
@@ -71,13 +83,14 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 	}
 	c.sinceInput += elapsed
 	c.sinceSample += elapsed
+	c.limitsAge += elapsed
+	c.rivalAge += elapsed
 	input := c.hasNewInput.Swap(false)
 	if input {
 		c.sinceInput = 0
 	}
-	if c.needsNoSample() {
-		c.quietTime += elapsed
-		c.limitsAge += elapsed
+	if c.needsNoSample(elapsed) {
+		c.measureQuietTime(input, elapsed)
 		return true
 	}
 	c.sinceSample = 0
@@ -87,32 +100,43 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 	state, isTCP := c.conn.TCPState()
 	unacknowledged := isTCP && (queued || state.InFlight || state.Unsent)
 	pending := wasWoken || unacknowledged
-	if c.limitsAge += elapsed; c.limitsAge >= limitsRefreshInterval || !pending && c.limits == (Limits{}) {
-		c.limits, c.limitsAge = c.callee.Limits(), 0
+	if c.limitsChanged.Swap(false) || c.limitsAge >= limitsRefreshInterval || !pending && c.limits == (Limits{}) && !c.hasRival {
+		c.limits = c.callee.Limits()
+		c.limitsAge = 0
 	}
-	replaceable := isTCP && !pending && c.callee.HasResendableCall()
+	c.updateRival()
+	c.hasCall = c.callee.HasUnansweredCall()
+	resendable := isTCP && !pending && c.hasCall && c.callee.HasResendableCall()
 	if isTCP {
 		c.ackTracker.observe(state, elapsed)
-		c.sendProbe(replaceable, elapsed)
+		c.updateHostQuery(state, elapsed)
+		c.sendProbe(resendable, elapsed)
 	}
+	// Bytes that the kernel has received count as an answer, since a busy router may not have read them yet.
 	answered := input || state.Received != c.received
+	c.received = state.Received
 	c.updateSuspicion(answered, elapsed)
 	c.setUnreachable(c.ackTracker.unreachable || c.suspicion.isUnreachable())
 	if c.unreachable {
 		c.callee.ResendCallsElsewhere()
 	}
-	c.ping(answered, wasWoken, elapsed)
-	c.received = state.Received
-	if why := c.disconnectReason(); why != "" {
+	c.measureQuietTime(input || answered && c.pinged, elapsed)
+	c.pingIfDue(wasWoken)
+	why := c.disconnectReason()
+	if why == "" && c.giveWay(c.limitsAge == 0) {
+		why = fmt.Sprintf("the callee has a standby, and did not answer a ping within %v (failover.unresponsiveAfter)", GiveWayAfter)
+	}
+	if why != "" {
 		c.setUnreachable(true) // so that other routers report unreachability as the cause of the take-over
+		c.dropped.Store(true)
 		c.conn.Drop(why)
 		return false
 	}
-	c.reportUnresponsive()
-	suspected := c.suspicion.level != NotSuspected
-	c.nothingUnanswered = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.HasUnansweredCall()
-	return pending || replaceable || suspected || c.ackTracker.unreachable || c.limits != (Limits{}) || c.keepAliveInterval != 0 ||
-		!c.state.CompareAndSwap(watchChecked, watchIdle)
+	urgent := unacknowledged || resendable || c.suspicion.level != NotSuspected || c.hostQuery.isOpen()
+	watched := c.limits != (Limits{}) || c.hasRival || c.hasCall || c.pinged
+	// Whether a call can be resent is not known until a check finds no new output.
+	c.nothingUnanswered = watched && !urgent && !c.ackTracker.waiting && (!pending || !c.hasCall)
+	return pending || urgent || watched || c.ackTracker.unreachable || c.keepAliveInterval != 0 || !c.state.CompareAndSwap(watchChecked, watchIdle)
 }
 
 func (c *calleeChecker) setUnreachable(unreachable bool) {
@@ -122,46 +146,36 @@ func (c *calleeChecker) setUnreachable(unreachable bool) {
 	}
 }
 
-// mustGiveWay reports whether the callee has left a ping unanswered for Limits.GiveWay.
-func (c *calleeChecker) mustGiveWay() bool {
-	return c.pinged && c.limits.GiveWay != 0 && c.quietTime >= c.limits.GiveWay
-}
-
-func (c *calleeChecker) reportUnresponsive() {
-	unresponsive := c.mustGiveWay()
-	if unresponsive || c.unresponsive {
-		c.unresponsive = unresponsive
-		c.callee.SetUnresponsive(unresponsive)
-	}
-}
-
 // needsNoSample reports whether this liveness check can skip reading the TCP state, because the kernel has sent nothing
-// since the last reading and no ping is due. That saves most system calls for a callee that only renews its lease. If the
-// callee is probed but has no timeouts that end its session, the state is read less often, since it does no harm to notice
-// an unanswered probe a little later.
-func (c *calleeChecker) needsNoSample() bool {
-	if !c.nothingUnanswered || c.state.Load() != watchChecked {
+// since the last reading and no ping is due. That saves most system calls for a callee that is idle, or only renews its
+// lease. If no timeout ends the callee's session, the state is read less often, since it does no harm to notice an
+// unanswered probe a little later.
+func (c *calleeChecker) needsNoSample(elapsed time.Duration) bool {
+	quietTime := c.quietTime + elapsed
+	switch {
+	case !c.nothingUnanswered || c.state.Load() != watchChecked:
+		return false
+	case c.limits.endSession():
+		return !c.hasCall && !c.pinged && c.sinceInput > 0 && c.sinceInput < firstProbeAfter && !c.isQuietTooLong(c.sinceInput)
+	case c.pinged: // SkipAfter and GiveWayAfter are multiples of idleSampleEvery
+		return c.sinceInput > 0 && c.sinceSample < idleSampleEvery && quietTime/idleSampleEvery == c.quietTime/idleSampleEvery
+	case c.keepAliveInterval != 0 && c.sinceSample >= idleSampleEvery:
 		return false
 	}
-	if c.limits.Unreachable == 0 && c.limits.Unresponsive == 0 && c.sinceSample < idleSampleEvery {
-		return true
-	}
-	until := firstProbeAfter
-	if c.limits.pingTimeout() != 0 {
-		until = min(until, c.idlePingAfter())
-	}
-	return c.sinceInput > 0 && c.sinceInput < until
+	return c.sinceSample < rivalCheckInterval && !c.isQuietTooLong(quietTime)
 }
 
 // sendProbe pings the callee or adjusts TCP keep-alive, so that the callee's host has something to acknowledge. Otherwise
 // the host could fail unnoticed while the callee is idle or works on a long call.
-func (c *calleeChecker) sendProbe(replaceable bool, elapsed time.Duration) {
+func (c *calleeChecker) sendProbe(resendable bool, elapsed time.Duration) {
 	probes := c.idleProbeInterval()
 	switch c.idle += elapsed; {
-	case !replaceable:
+	case !resendable:
 		c.idle = 0
 	case c.idle < probeAfter:
-	case c.conn.CanPing(): // unlike a keep-alive probe, a ping is retransmitted quickly
+	// Unlike a keep-alive probe, a ping is retransmitted quickly. But pings would pile up at a callee that computes, and some
+	// libraries then close the connection.
+	case c.conn.CanPing() && !c.silence.Silent:
 		c.idle = 0
 		c.conn.Ping()
 		c.ackTracker.waiting = true // time the wait for the TCP ACK from now, not from the next check
@@ -171,11 +185,14 @@ func (c *calleeChecker) sendProbe(replaceable bool, elapsed time.Duration) {
 	c.setKeepAliveInterval(probes)
 }
 
-// idleProbeInterval returns the interval of TCP keep-alive probes that c.limits requires for an idle callee, or 0 for the
-// default keep-alive.
+// idleProbeInterval returns the interval of TCP keep-alive probes for an idle callee, or 0 for the default keep-alive. The
+// host of a callee with a rival needs them only if it gets no pings to acknowledge.
 func (c *calleeChecker) idleProbeInterval() time.Duration {
+	probed := c.limits.Probed || c.hasRival && (c.silence.Silent || !c.conn.CanPing())
 	switch {
-	case c.limits.Unreachable != 0 || !c.limits.Probed:
+	case c.hostQuery.isOpen() && !c.ackTracker.unreachable:
+		return idleProbeEvery
+	case c.limits.Unreachable != 0 || !probed:
 		return c.limits.Unreachable / probesPerLimit
 	case c.ackTracker.unreachable:
 		return unreachableProbeInterval
@@ -192,28 +209,44 @@ func (c *calleeChecker) setKeepAliveInterval(interval time.Duration) {
 	}
 }
 
-// ping pings a quiet callee, and measures how long the answer takes. Bytes that the kernel has received
-// count as an answer, since a busy router may not have read them yet.
-func (c *calleeChecker) ping(answered, output bool, elapsed time.Duration) {
-	if c.limits.pingTimeout() == 0 || answered || !c.conn.CanPing() {
-		c.pinged, c.quietTime = false, 0
+// measureQuietTime adds elapsed to the time for which the callee has sent nothing, or resets that time.
+func (c *calleeChecker) measureQuietTime(answered bool, elapsed time.Duration) {
+	switch {
+	case answered || !c.conn.CanPing():
+		if c.pinged {
+			c.pingedAt.Store(0)
+		}
+		c.pinged = false
+		c.quietTime = 0
+	case c.conn.Reading():
+		c.quietTime += elapsed
+	case c.pinged: // the answer may be waiting to be read
+		c.pingedAt.Add(int64(elapsed))
+	}
+}
+
+// pingIfDue pings a quiet callee, unless an earlier ping is unanswered. output is true if output was queued since the last
+// check.
+func (c *calleeChecker) pingIfDue(output bool) {
+	urgent := c.limits.Unresponsive != 0 && output && c.hasCall || c.hostQuery.isOpen()
+	if c.pinged || c.quietTime == 0 || !urgent && !c.isQuietTooLong(c.quietTime) {
 		return
 	}
-	if c.conn.Reading() {
-		c.quietTime += elapsed
-	}
-	if !c.pinged && (output && c.quietTime > 0 && c.callee.HasUnansweredCall() || c.isQuietTooLong()) {
-		c.pinged, c.quietTime = true, 0
-		c.conn.Ping()
-	}
+	c.pinged = true
+	c.quietTime = 0
+	c.pingedAt.Store(time.Now().UnixNano())
+	c.conn.Ping()
 }
 
-func (c *calleeChecker) isQuietTooLong() bool {
-	return c.quietTime >= pingAfter && (c.quietTime >= c.idlePingAfter() || c.callee.HasUnansweredCall())
-}
-
-func (c *calleeChecker) idlePingAfter() time.Duration {
-	return min(c.limits.pingTimeout()/idlePingsPerLimit, maxIdlePingAfter)
+// isQuietTooLong reports whether the callee is due for a ping after it has sent nothing for quietTime.
+func (c *calleeChecker) isQuietTooLong(quietTime time.Duration) bool {
+	switch {
+	case c.limits.Unresponsive != 0:
+		return quietTime >= pingAfter && (c.hasCall || quietTime >= min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter))
+	case c.hasRival:
+		return quietTime >= rivalPingAfter && (c.hasCall || quietTime >= c.monitor.idlePingAfter)
+	}
+	return c.hasCall && quietTime >= lonePingAfter
 }
 
 // timeUntilLimit returns how long after the last check the callee's silence will reach a limit, or 0 if no limit is approaching.
@@ -235,8 +268,8 @@ func (c *calleeChecker) disconnectReason() string {
 		return fmt.Sprintf("the callee's host acknowledged nothing for %v (failover.unreachableAfter)", l.Unreachable)
 	case c.pinged && l.Unresponsive != 0 && c.quietTime >= l.Unresponsive:
 		return fmt.Sprintf("the callee did not answer a ping within %v (failover.unresponsiveAfter)", l.Unresponsive)
-	case c.mustGiveWay() && c.callee.BlocksStandby():
-		return fmt.Sprintf("the callee has a standby, and did not answer a ping within %v (failover.unresponsiveAfter)", l.GiveWay)
+	case l.Unreachable == 0 && c.hostQuery.isOpen() && c.isHostLost():
+		return fmt.Sprintf("the callee's host acknowledged nothing for %v, and another callee asks for its procedure", GiveWayAfter)
 	}
 	return c.suspicion.disconnectReason(c.limits)
 }

@@ -82,8 +82,8 @@ func (p *peer) Limits() Limits           { return p.limits }
 func (p *peer) HasUnansweredCall() bool  { return !p.noCalls || p.called.Load() }
 func (p *peer) HasResendableCall() bool  { return false }
 func (p *peer) ResendCallsElsewhere()    {}
-func (p *peer) SetUnresponsive(bool)     {}
-func (p *peer) BlocksStandby() bool      { return false }
+func (p *peer) HasRival() bool           { return true }
+func (p *peer) GiveWay(Silence) bool     { return false }
 
 func (p *peer) TCPState() (socket.TCPState, bool) {
 	p.mu.Lock()
@@ -177,7 +177,7 @@ func TestSilence(t *testing.T) {
 func TestIdleCalleeIsNotChecked(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p := &peer{path: idle}
+		p := &peer{path: idle, noCalls: true}
 		p.start(t)
 		time.Sleep(time.Minute)
 		p.Watch().Wake()

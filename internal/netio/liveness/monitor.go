@@ -17,12 +17,14 @@ const (
 	maxElapsed = 3 * interval
 )
 
-// Monitor periodically checks the liveness of this router's callees, as long as they have unacknowledged output or Limits.
-// Other callees cost no timer and no system call.
+// Monitor periodically checks the liveness of this router's callees, as long as they have unacknowledged output, an open
+// call, a rival or Limits. Other callees cost no timer and no system call.
 type Monitor struct {
 	wake  chan struct{}
 	mu    sync.Mutex
 	added []*Watch
+	// idlePingAfter is how long an idle callee with a rival may send nothing before it is pinged. Only Run uses it.
+	idlePingAfter time.Duration
 }
 
 // NewMonitor returns a Monitor that checks callees during Run.
@@ -71,6 +73,7 @@ func (m *Monitor) runChecks(ctx context.Context) {
 		case <-extra:
 		case <-tick.C:
 			all, checks = true, m.appendAdded(checks)
+			m.idlePingAfter = max(rivalPingAfter, time.Duration(len(checks))*time.Second/maxIdlePingRate)
 		}
 		next := interval
 		checks = slices.DeleteFunc(checks, func(c *calleeChecker) bool {

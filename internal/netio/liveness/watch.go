@@ -42,11 +42,11 @@ type Callee interface {
 	Limits() Limits
 	// SetUnreachable is called when the callee becomes unreachable, and when it answers again.
 	SetUnreachable(bool)
-	// SetUnresponsive is called with true at every check while the callee has left a ping unanswered for Limits.GiveWay, and
-	// once with false when that has ended.
-	SetUnresponsive(bool)
-	// BlocksStandby reports whether a standby could take over from the callee, but only after the callee's session has ended.
-	BlocksStandby() bool
+	// HasRival reports whether another callee has registered one of the callee's procedures.
+	HasRival() bool
+	// GiveWay lets other callees take the callee's place. It is called when s changes, and regularly while s is not zero,
+	// since such callees may arrive later. It reports whether a standby can take over only after the session has ended.
+	GiveWay(s Silence) (blocksStandby bool)
 	// HasUnansweredCall reports whether the callee has an unanswered call.
 	HasUnansweredCall() bool
 	// HasResendableCall reports whether the callee has an unanswered call that may be sent to another callee if this one becomes
@@ -60,9 +60,6 @@ type Callee interface {
 // Limits says how long a callee may be unreachable or unresponsive before its session is ended. 0 means no limit.
 type Limits struct {
 	Unreachable, Unresponsive time.Duration
-	// GiveWay is how long the callee may be unresponsive before other callees get its new calls. It ends the session only if
-	// the callee blocks a standby.
-	GiveWay time.Duration
 	// Probed is true if the host of an idle callee is probed even without a limit. A failure is then known before the next
 	// call, which can go to a standby. Probed never ends a session.
 	Probed bool
@@ -73,13 +70,12 @@ func (l Limits) Min(o Limits) Limits {
 	return Limits{
 		Unreachable:  stricter(l.Unreachable, o.Unreachable),
 		Unresponsive: stricter(l.Unresponsive, o.Unresponsive),
-		GiveWay:      stricter(l.GiveWay, o.GiveWay),
 		Probed:       l.Probed || o.Probed,
 	}
 }
 
-// pingTimeout returns how soon an unanswered ping has an effect, or 0 if the callee need not be pinged.
-func (l Limits) pingTimeout() time.Duration { return stricter(l.Unresponsive, l.GiveWay) }
+// endSession reports whether some silence ends the session.
+func (l Limits) endSession() bool { return l.Unreachable != 0 || l.Unresponsive != 0 }
 
 func stricter(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
@@ -98,6 +94,14 @@ type Watch struct {
 	hasNewInput    atomic.Bool // true if input has arrived since the last check
 	suspicionLevel atomic.Uint32
 	onResponse     atomic.Pointer[waiter]
+	limitsChanged  atomic.Bool
+	// mayHaveRival is set by NoteRival, and cleared when Callee.HasRival denies it.
+	mayHaveRival atomic.Bool
+	// pingedAt is when the unanswered ping was sent, in Unix nanoseconds, or 0. See PingedAt.
+	pingedAt atomic.Int64
+	// hostReachable is the callback of a ProbeHost that no check has seen yet.
+	hostReachable atomic.Pointer[func()]
+	dropped       atomic.Bool // true once the Monitor ends the connection
 }
 
 // The states of a Watch.
@@ -113,12 +117,32 @@ type waiter struct {
 	next *waiter
 }
 
-// Wake makes the Monitor check the callee until all output is acknowledged. It is called after output was queued, and after
-// limits have changed.
+// Wake makes the Monitor check the callee until all output is acknowledged. It is called after output was queued.
 func (w *Watch) Wake() {
 	if w != nil && w.state.Load() != watchWoken && w.state.Swap(watchWoken) == watchIdle {
 		w.monitor.add(w)
 	}
+}
+
+// NoteLimitsChanged makes the Monitor read the callee's Limits again.
+func (w *Watch) NoteLimitsChanged() {
+	if w != nil {
+		w.limitsChanged.Store(true)
+		w.Wake()
+	}
+}
+
+// PingedAt returns when the Monitor sent a ping that the callee has not answered, or the zero time. Time in which the router
+// did not read the connection postpones the result.
+func (w *Watch) PingedAt() time.Time {
+	if w == nil {
+		return time.Time{}
+	}
+	at := w.pingedAt.Load()
+	if at == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, at)
 }
 
 // Input records that bytes have arrived.

@@ -1,5 +1,7 @@
 package socket
 
+import "time"
+
 // Controller is a net.Conn that has a descriptor, but does not implement syscall.Conn.
 type Controller interface {
 	// Control calls f with the descriptor, unless the connection is closed.
@@ -9,6 +11,12 @@ type Controller interface {
 // CloseDetector is a net.Conn that can itself report whether its peer has closed it. [PeerClosed] uses it.
 type CloseDetector interface {
 	PeerClosed() bool
+}
+
+// Emulator is a net.Conn that takes the kernel's part in [ReadTCPState] and [SetKeepAlive], as in a network in memory.
+type Emulator interface {
+	TCPState() (TCPState, bool)
+	SetKeepAlive(interval time.Duration)
 }
 
 // HalfCloser is a net.Conn whose writing half can be closed alone.

@@ -49,6 +49,9 @@ func control(conn net.Conn, f func(fd uintptr)) {
 // ReadTCPState returns the state of conn. It reports false if conn is closed or not TCP, and on
 // systems other than Linux.
 func ReadTCPState(conn net.Conn) (state TCPState, ok bool) {
+	if emulator, is := conn.(Emulator); is {
+		return emulator.TCPState()
+	}
 	control(conn, func(fd uintptr) { state, ok = tcpState(int(fd)) })
 	return state, ok
 }
@@ -56,5 +59,10 @@ func ReadTCPState(conn net.Conn) (state TCPState, ok bool) {
 // SetKeepAlive makes the kernel probe an idle peer at an interval of whole seconds, and close the
 // connection after count unanswered probes. It has no effect where ReadTCPState reports false.
 func SetKeepAlive(conn net.Conn, interval time.Duration, count int) {
-	control(conn, func(fd uintptr) { setKeepAlive(int(fd), max(1, int(interval/time.Second)), count) })
+	seconds := max(1, int(interval/time.Second))
+	if emulator, is := conn.(Emulator); is {
+		emulator.SetKeepAlive(time.Duration(seconds) * time.Second)
+		return
+	}
+	control(conn, func(fd uintptr) { setKeepAlive(int(fd), seconds, count) })
 }

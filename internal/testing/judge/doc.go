@@ -8,7 +8,7 @@
 //
 //	promise  rules
 //	P1       Judge.Invoked, Judge.CheckProcedureFound
-//	P2       Rotation, Spread
+//	P2       Rotation, Spread, Judge.CheckFrozen
 //	P3       Judge.CheckPolicy, Judge.CheckKey, Judge.CheckSingle
 //	P4       Judge.Invoked, Judge.CheckOutcome
 //	P5       Judge.Answered, Judge.CheckOutcome, Judge.CheckOnce, Judge.CheckInterrupted, Judge.CheckPrompt

@@ -102,4 +102,5 @@ func (j *Judge) CheckDelivery(inv *Invocation) {
 	j.CheckOrder(inv)
 	j.CheckPolicy(inv)
 	j.CheckKey(inv)
+	j.CheckFrozen(inv)
 }

@@ -109,6 +109,14 @@ var brokenHistories = []struct {
 		s.wait(950 * ms)
 		s.answer(c, NoSuchProcedure)
 	}, func(s *scenario) { s.Drift = 0.1 }},
+	{"a frozen worker gets a new call", "P2 frozen", func(s *scenario) {
+		s.p.Invoke = "roundrobin"
+		frozen := s.callee()
+		s.callee()
+		frozen.Callee.Frozen = Span{From: s.now, To: s.now + time.Minute}
+		s.wait(4 * time.Second)
+		s.serve(s.call(), frozen)
+	}, unreachable},
 	{"the first callee is passed over", "P3 policy", func(s *scenario) {
 		s.p.Invoke = "first"
 		s.callee()

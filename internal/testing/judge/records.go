@@ -46,6 +46,8 @@ type Session struct {
 	Of any
 	// Ended is when the session ended, or 0 while it is open.
 	Ended time.Duration
+	// Frozen is the span in which a callee that routers can ping answered no ping, or zero.
+	Frozen Span
 
 	// latest has, for each queue and for each callee, the latest call of this session that has arrived there.
 	latest map[destination]*Call

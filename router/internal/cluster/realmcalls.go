@@ -51,9 +51,9 @@ func (r *Realm) Return(d *calls.Delivery) {
 // Retry routes a call of an idempotent procedure again, after its callee was lost (Answer.Lost). It never blocks and may be
 // called from any goroutine. c and the data it points to must not change until the call has ended. With roundrobin, the call
 // goes to the next callee in the rotation. If no callee accepts the call within 10 s, the answer is wamp.error.canceled,
-// since the lost callee may have executed the call.
-func (r *Realm) Retry(c *calls.Call) {
-	r.node.calls.Retry(r.name, c)
+// since the lost callee may have executed the call. except holds the stamps of callees that must not get the call.
+func (r *Realm) Retry(c *calls.Call, except ...uint64) {
+	r.node.calls.Retry(r.name, c, except...)
 }
 
 // Ended notifies the cluster that a local callee can accept more calls, as after an answer. It must be called for

@@ -26,6 +26,7 @@ type calleeSide struct {
 
 	// mu guards these fields.
 	sessionEnded bool // the session has ended
+	forcing      bool // a REGISTER with force_reregister is in progress
 	quiescing    bool // new invocations and REGISTERs are no longer accepted
 	// abandonedInvocations counts the open invocations whose answer is no longer wanted. It is at most maxAbandoned.
 	abandonedInvocations int16

@@ -144,16 +144,3 @@ func (cl *calleeSide) hasOnlySlowStreams(id wamp.ID) bool {
 	inv := cl.invocations.Get(id)
 	return inv != nil && inv.caller.Open()
 }
-
-// HasSlowStream reports whether the caller of one of the callee's streams is far behind, so that results may be waiting to be read.
-// It may be called from any goroutine.
-func (cl *calleeSide) HasSlowStream() bool {
-	cl.mu.Lock()
-	defer cl.mu.Unlock()
-	for _, inv := range cl.invocations.All() {
-		if inv.bytesSinceCallerLagged != 0 {
-			return true
-		}
-	}
-	return false
-}

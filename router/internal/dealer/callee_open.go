@@ -38,6 +38,8 @@ func refOf(caller calls.Caller) CallRef {
 	switch c := caller.(type) {
 	case *call:
 		return CallRef{Caller: c.client.session.ID, Request: c.request}
+	case *duplicate:
+		return refOf(c.Caller)
 	case *calls.RemoteCaller:
 		replica, number := c.Origin()
 		return CallRef{Replica: replica, Number: number}

@@ -33,6 +33,8 @@ const (
 // callee is not read meanwhile.
 func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions) {
 	cl.session.Via().BeforeWait()
+	cl.setForcing(true)
+	defer cl.setForcing(false)
 	ctx, cancel := context.WithTimeout(cl.session.Context(), forceRegisterTimeout)
 	defer cancel()
 	for {
@@ -61,6 +63,20 @@ func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registrati
 		// removed.
 		sleep(ctx, forceRegisterRetryInterval)
 	}
+}
+
+func (cl *calleeSide) setForcing(forcing bool) {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	cl.forcing = forcing
+}
+
+// Forcing reports whether a REGISTER with force_reregister is in progress. It implements control.Callee, and may be called from
+// any goroutine.
+func (cl *calleeSide) Forcing() bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	return cl.forcing
 }
 
 // blockedByCallees reports whether a REGISTER was refused because of existing callees, and not because it conflicts with the

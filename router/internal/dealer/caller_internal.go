@@ -44,6 +44,13 @@ func (c *internalCall) Memory() *budget.Budget { return c.dealer.limits.Calls }
 
 // Answer implements calls.Caller.
 func (c *internalCall) Answer(a *calls.Answer) {
+	if c.duplicate.Load().admitsOriginal(a) {
+		c.finish(a)
+	}
+}
+
+// finish passes the final answer to CallInternal, unless the call is sent again.
+func (c *internalCall) finish(a *calls.Answer) {
 	if a.Lost && c.resend(c.dealer, a) || a.Progress || c.ended.Swap(true) {
 		return
 	}

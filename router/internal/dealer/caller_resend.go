@@ -98,6 +98,8 @@ func (c *callTracker) dropCopy() {
 func (c *callTracker) resend(d *Dealer, a *calls.Answer) bool {
 	why := takeDisconnectCause(a)
 	outage := takeOutageDetail(a)
+	d.resending.Lock()
+	defer d.resending.Unlock()
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return false
@@ -129,14 +131,20 @@ func (c *callTracker) resend(d *Dealer, a *calls.Answer) bool {
 // maxAttempts returns how many callees may be lost while they run the call before the call fails.
 func (c *callCopy) maxAttempts() int { return cmp.Or(c.settings.MaxAttempts, defaultMaxAttempts) }
 
-// sendCopy resends the call in s after delay, and keeps s for a further attempt.
-func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
-	call := s.call
-	call.Lost = s.calleesLost
+// nextAttempt returns the call for its next delivery.
+func (c *callCopy) nextAttempt() calls.Call {
+	call := c.call
+	call.Lost = c.calleesLost
 	call.Must = true
-	if s.calleesLost+1 == s.maxAttempts() {
+	if c.calleesLost+1 == c.maxAttempts() {
 		call.Flags |= calls.LastAttempt
 	}
+	return call
+}
+
+// sendCopy resends the call in s after delay, and keeps s for a further attempt.
+func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
+	call := s.nextAttempt()
 	c.storeCopy(s)
 	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // on a new goroutine, since the one that reported the lost callee must not block
 }

@@ -22,6 +22,8 @@ type callTracker struct {
 	clusterCallID atomic.Uint64
 	// copy holds a copy of the call for as long as the call may be resent after the loss of its callee. Otherwise it is nil.
 	copy atomic.Pointer[callCopy]
+	// duplicate is the latest second delivery of the call, or nil; see caller_duplicate.go.
+	duplicate atomic.Pointer[duplicate]
 }
 
 // Open reports whether the call has not ended yet. It implements calls.Caller.
@@ -50,6 +52,12 @@ func (c *callTracker) clearCallee(cl *calleeSide) {
 // interrupt cancels the call at its callee, on any router. It returns false if the call is not at a local callee, and the
 // cluster has neither queued it nor sent it to another router.
 func (c *callTracker) interrupt(realm Realm, i *calls.Interruption) bool {
+	c.duplicate.Load().interrupt(i.Reason)
+	return c.interruptDelivery(realm, i)
+}
+
+// interruptDelivery is like interrupt, but leaves the call's duplicate alone.
+func (c *callTracker) interruptDelivery(realm Realm, i *calls.Interruption) bool {
 	cl := c.callee.Load()
 	if cl != nil && cl.Interrupt(i) {
 		return true
@@ -69,6 +77,8 @@ func trackerOf(c calls.Caller) *callTracker {
 		return &c.callTracker
 	case *internalCall:
 		return &c.callTracker
+	case *duplicate:
+		return &c.tracker
 	}
 	return nil
 }

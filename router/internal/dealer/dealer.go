@@ -43,6 +43,9 @@ type Dealer struct {
 	endedCalls           *calllog.Log // failed and slow calls; nil if they are not recorded
 	endWatchers          endWatchers
 	elected              electedCallees
+	// resending is held while the copy of a call is taken for another delivery, so that a resend finds the copy of a call that
+	// is just being duplicated.
+	resending sync.Mutex
 }
 
 // New returns the dealer of a realm. meta answers the calls of procedures that begin with "wamp.", and may be nil.

@@ -53,7 +53,7 @@ func (r *realm) Continue(n uint64, c *calls.Call) calls.Waiter                { 
 func (r *realm) Cancel(n uint64, i *calls.Interruption)                       { r.cancel(n, i) }
 func (r *realm) Reroute(d *calls.Delivery)                                    { r.reroute(d) }
 func (r *realm) Return(d *calls.Delivery)                                     { r.back(d) }
-func (r *realm) Retry(c *calls.Call)                                          { r.again(c) }
+func (r *realm) Retry(c *calls.Call, _ ...uint64)                             { r.again(c) }
 
 func (r *realm) Registration(wamp.ID) (info registry.ProcedureInfo, ok bool) {
 	for _, session := range r.callees() {

@@ -34,7 +34,8 @@
 //     *chunk*.
 //   - A call that its callee answers with wamp.error.unavailable goes to another callee (callee_reroute.go).
 //   - The caller's dealer keeps a copy of an idempotent call, and sends it again if the call is lost (caller_resend.go). It
-//     gives up early on a call that seems to crash or disconnect its callees (suspect.go).
+//     gives up early on a call that seems to crash or disconnect its callees (suspect.go). If the callee is frozen, it sends a
+//     duplicate to a second callee (caller_duplicate.go).
 //   - The queue in callee_concurrency.go holds accepted calls that arrived before REGISTERED, or that overtook an earlier
 //     call of the same caller (package ordering).
 //

@@ -25,7 +25,7 @@ type Realm interface {
 	Cancel(call uint64, i *calls.Interruption)
 	Reroute(d *calls.Delivery)
 	Return(d *calls.Delivery)
-	Retry(c *calls.Call)
+	Retry(c *calls.Call, except ...uint64)
 	Ended(via *backlog.Via, registration, session wamp.ID)
 	CallFailed(h *calls.CalleeHealth, period uint32, registration, session wamp.ID)
 

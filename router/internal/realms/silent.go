@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/loglimit"
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -23,7 +22,7 @@ type calleeLiveness struct {
 }
 
 // declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
-// callees that are already registered. Without unresponsiveAfter, a callee of first or last gives way to its standbys.
+// callees that are already registered.
 func (st *Set) declareLivenessLimits(declared map[registry.ProcedureKey]registry.Declaration) {
 	limits := map[wamp.ID]liveness.Limits{}
 	for key, d := range declared {
@@ -31,9 +30,6 @@ func (st *Set) declareLivenessLimits(declared map[registry.ProcedureKey]registry
 		if f := d.Failover; f != nil {
 			limit.Unreachable = f.UnreachableAfter
 			limit.Unresponsive = f.UnresponsiveAfter
-		}
-		if limit.Probed && limit.Unresponsive == 0 {
-			limit.GiveWay = v1alpha1.DefaultServiceUnresponsiveAfter
 		}
 		if limit != (liveness.Limits{}) {
 			limits[st.Node.ProcedureID(key)] = limit
@@ -44,9 +40,7 @@ func (st *Set) declareLivenessLimits(declared map[registry.ProcedureKey]registry
 		return
 	}
 	for _, h := range st.all() {
-		if conn := h.session.Liveness(); conn != nil {
-			conn.Watch().Wake()
-		}
+		h.session.Watch().NoteLimitsChanged()
 	}
 }
 
@@ -76,6 +70,8 @@ type watchedCallee struct {
 	*handler
 	// unreachable is true while all registrations of the session are marked as unreachable.
 	unreachable bool
+	// silent is true while pools skip the session.
+	silent bool
 	// givenWay holds the sorted registrations that are marked as unreachable because the callee answers no ping.
 	givenWay []wamp.ID
 }
@@ -85,20 +81,55 @@ func (c *watchedCallee) Limits() liveness.Limits {
 	if declared == nil {
 		return liveness.Limits{}
 	}
-	limits := c.dealer.SilenceLimits(*declared)
-	if limits.GiveWay != 0 && len(c.replaceableRegistrations()) == 0 {
-		limits.GiveWay = 0 // no other callee could take over, so the callee need not be pinged
-	}
-	return limits
+	return c.dealer.SilenceLimits(*declared)
 }
 
-// replaceableRegistrations returns the sorted registrations that have the limit GiveWay, and that another callee could take
-// over. No callee can while this one holds the lease. If it lets the lease expire, the election disconnects it.
+func (c *watchedCallee) HasRival() bool {
+	return slices.ContainsFunc(c.dealer.RegistrationIDs(), c.set.Node.HasSeveralCallees)
+}
+
+// GiveWay applies the rule for silent callees; see "Frozen callees" in docs/policies.md.
+func (c *watchedCallee) GiveWay(s liveness.Silence) (blocksStandby bool) {
+	node := c.set.Node
+	c.setSilent(s.Silent)
+	var replaceable []wamp.ID
+	if s.Frozen {
+		replaceable = c.replaceableRegistrations()
+	}
+	if slices.ContainsFunc(replaceable, func(id wamp.ID) bool { return node.IsElectedWithStandby(id, c.session.ID) }) {
+		return true
+	}
+	c.passOver(replaceable)
+	if s.Frozen {
+		c.dealer.DuplicateCalls(func(id wamp.ID) (uint64, bool) { return node.CanDuplicate(id, c.session.ID) })
+	}
+	if s.HostLost {
+		c.dealer.EndCallsOfLostHost(func(id wamp.ID) bool { return node.EndsCallsOfLostHost(id, c.session.ID) })
+	}
+	return false
+}
+
+func (c *watchedCallee) setSilent(silent bool) {
+	if silent == c.silent {
+		return
+	}
+	c.silent = silent
+	c.set.Node.SetSilent(c.session.ID, silent)
+	if silent {
+		c.log("callee answers no ping")
+		return
+	}
+	c.log("callee answers pings again")
+}
+
+// replaceableRegistrations returns the sorted registrations that a standby takes over from a frozen callee. None can while
+// this callee holds the lease. If it lets the lease expire, the election disconnects it.
 func (c *watchedCallee) replaceableRegistrations() []wamp.ID {
-	ids := c.dealer.RegistrationsThatGiveWay(*c.set.calleeLiveness.limits.Load())
-	return slices.DeleteFunc(ids, func(id wamp.ID) bool {
-		return !c.set.Node.HasSeveralCallees(id) || c.hasJob.Load() && c.set.Node.HoldsLease(id, c.session.ID)
+	ids := slices.DeleteFunc(c.dealer.RegistrationIDs(), func(id wamp.ID) bool {
+		return !c.set.Node.StandbyReplacesFrozen(id) || c.hasJob.Load() && c.set.Node.HoldsLease(id, c.session.ID)
 	})
+	slices.Sort(ids)
+	return ids
 }
 
 func (c *watchedCallee) SetUnreachable(unreachable bool) {
@@ -112,30 +143,19 @@ func (c *watchedCallee) SetUnreachable(unreachable bool) {
 	c.log("callee is reachable again")
 }
 
-// SetUnresponsive sends the callee's new calls to its standbys, or back. Its open calls stay with it, since it may only be
-// busy.
-func (c *watchedCallee) SetUnresponsive(unresponsive bool) {
-	var registrations []wamp.ID
-	if unresponsive {
-		registrations = c.replaceableRegistrations()
-	}
+// passOver sends the new calls of the given registrations to standbys, and those of the others back to the callee. Its open
+// calls stay with it, since it may only be busy.
+func (c *watchedCallee) passOver(registrations []wamp.ID) {
 	if slices.Equal(registrations, c.givenWay) {
 		return
 	}
 	began := len(c.givenWay) == 0
 	c.givenWay = registrations
 	c.markRegistrations()
-	switch {
-	case began:
+	if began {
 		c.set.calleeLiveness.unreachable.Add(1)
-		c.log("callee answers no ping; other callees get its new calls")
-	case !unresponsive:
-		c.log("callee is no longer passed over for an unanswered ping")
+		c.log("callee is frozen; its standbys get the new calls")
 	}
-}
-
-func (c *watchedCallee) BlocksStandby() bool {
-	return slices.ContainsFunc(c.replaceableRegistrations(), func(id wamp.ID) bool { return c.set.Node.IsElectedWithStandby(id, c.session.ID) })
 }
 
 // markRegistrations tells all routers for which of its registrations the callee counts as unreachable.

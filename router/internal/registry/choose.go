@@ -6,8 +6,8 @@ import "slices"
 
 // Choose returns the callee for one call by the list's invocation policy, or nil if there is none. For roundrobin, cursor is
 // the registration sequence number of the callee that got the previous call. The order of preference is: healthy callees,
-// callees on draining routers, callees that were ejected for failing calls, and unreachable callees. The call may have to
-// wait for the chosen callee; see [CalleeList.Paused].
+// callees on draining routers, callees that were ejected for failing calls, silent callees (silent.go), and unreachable
+// callees. The call may have to wait for the chosen callee; see [CalleeList.Paused].
 func (l *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	if l.Held {
 		s.skipDraining, s.allowReconnecting = false, true
@@ -18,6 +18,18 @@ func (l *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 		s.allowReconnecting = false
 		return e
 	}
+	e := l.chooseReachable(cursor, s)
+	if e != nil && l.avoidsSilent(s) && s.Silent.Has(e) && l.HasResponsive(s) {
+		s.skipSilent = true
+		e = l.chooseReachable(cursor, s)
+		s.skipSilent = false
+	}
+	return e
+}
+
+// chooseReachable chooses a callee that s does not exclude. It returns a callee that is unreachable or reconnecting only if no
+// other callee could take the call.
+func (l *CalleeList) chooseReachable(cursor uint64, s *Skip) *Entry {
 	if !l.Guarded && !l.hasUnreachable {
 		return l.chooseHealthy(cursor, s)
 	}
@@ -73,6 +85,8 @@ type Skip struct {
 	Limited []uint64 // callees that are at their concurrency limit
 	Tried   []uint64 // callees that answered wamp.error.unavailable
 	Key     uint64   // the hash of the call's key, for ByKey; 0 if it has none
+	// Silent holds the callees that answer no ping. It may be nil.
+	Silent *SilentSessions
 	// Position determines which spec.traffic group gets a call without a key. It is 0 until GroupFor assigns it.
 	Position uint16
 	// Load returns the load of a callee, for LeastBusy. If it is nil, the policy alone chooses.
@@ -86,6 +100,7 @@ type Skip struct {
 	skipEjected       ejectionFilter // which of the callees ejected for failing calls to skip
 	skipUnreachable   bool           // skip callees whose host does not respond
 	skipDrained       bool           // skip callees that must not become active
+	skipSilent        bool           // skip callees in Silent
 	allowReconnecting bool           // allow callees that are reconnecting
 
 	busyCallees *busyCalleeSet // the callees in Busy and Limited as a set, built on demand
@@ -96,7 +111,7 @@ func (s *Skip) allows(e *Entry) bool {
 	return e.Member.Up.Load() &&
 		!s.refusedBy(e) && !s.isBusyOrAtLimit(e.Stamp) &&
 		(!s.skipDraining || !e.Member.Draining.Load() || s.allowReconnecting && e.Standing().Returns) && (!s.skipRemote || e.Handle != nil) &&
-		!s.skipEjected.include(e) &&
+		!s.skipEjected.include(e) && (!s.skipSilent || !s.Silent.Has(e)) &&
 		(e.state == nil || (s.allowReconnecting || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()) && (!s.skipDrained || !e.state.Drained))
 }
 

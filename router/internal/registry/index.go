@@ -25,6 +25,9 @@ type listIndex struct {
 	// the table uses it.
 	backingArray []Entry
 
+	// allSilentIn is a set in which every callee is silent unless it is unreachable, or nil. It saves HasResponsive a search.
+	allSilentIn atomic.Pointer[SilentSessions]
+
 	byInstance lazyCalleeMap[string]
 	// local indexes the local callees by session. It is built on first use, so that a burst of registrations does not
 	// rebuild it each time.

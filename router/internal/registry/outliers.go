@@ -56,7 +56,7 @@ func (l *CalleeList) Avoids(e *Entry) bool {
 // busy. If there is none, an ejected or unreachable callee gets the call.
 func (l *CalleeList) HasOther(s *Skip) bool {
 	for i := range l.Entries {
-		if e := &l.Entries[i]; !l.Avoids(e) && e.Eligible() && !s.refusedBy(e) {
+		if e := &l.Entries[i]; !l.Avoids(e) && e.Eligible() && !s.refusedBy(e) && (!s.skipSilent || !s.Silent.Has(e)) {
 			return true
 		}
 	}

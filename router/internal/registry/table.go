@@ -24,6 +24,8 @@ type Table struct {
 	Topics         topics
 	Sessions       Shards[wamp.ID, *Session]
 	Principals     principals
+	// Silent holds the callees of all routers that answer no ping.
+	Silent atomic.Pointer[SilentSessions]
 
 	Members sync.Map          // maps Member.Hash to *Member
 	realms  map[string]string // interned realm names; see internRealm

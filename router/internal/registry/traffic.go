@@ -202,8 +202,8 @@ func (l *CalleeList) AllDrained() bool {
 }
 
 // GroupFor returns the traffic group that gets a call, and assigns Skip.Position if needed. Groups whose callees are all
-// ejected or unreachable get calls only if there are no others. Last come groups whose instances are all reconnecting; the
-// call then waits for them.
+// ejected, silent or unreachable get calls only if there are no others. Last come groups whose instances are all
+// reconnecting; the call then waits for them.
 func (l *CalleeList) GroupFor(s *Skip) int {
 	if l.trafficSplit == nil {
 		return AllCallees
@@ -289,7 +289,7 @@ func (l *CalleeList) health(g *trafficGroup, s *Skip) groupHealth {
 		case !away && !e.Eligible(), slices.Contains(s.Tried, e.Stamp):
 		case away && !keyed:
 			health = max(health, groupReconnecting)
-		case l.Avoids(e):
+		case l.Avoids(e), l.avoidsSilent(s) && s.Silent.Has(e):
 			health = groupUnhealthy
 		default:
 			return groupHealthy
@@ -307,13 +307,13 @@ type TrafficState struct {
 
 // TrafficState returns the current fingerprint of l's traffic split. It also changes when routers become reachable or
 // unreachable.
-func (l *CalleeList) TrafficState() TrafficState {
+func (l *CalleeList) TrafficState(silent *SilentSessions) TrafficState {
 	if l.trafficSplit == nil {
 		return TrafficState{}
 	}
 	state := TrafficState{traffic: l.trafficSplit.traffic}
 	for g := 1; g < len(l.trafficSplit.groups); g++ {
-		keyless := l.health(&l.trafficSplit.groups[g], &Skip{})
+		keyless := l.health(&l.trafficSplit.groups[g], &Skip{Silent: silent})
 		keyed := l.health(&l.trafficSplit.groups[g], &Skip{Key: 1})
 		state.health = mix(state.health + 1 + uint64(keyless)<<2 + uint64(keyed))
 	}

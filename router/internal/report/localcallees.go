@@ -8,7 +8,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // rejectionProblems returns a problem for each callee of this router that keeps answering most calls with errors. The
@@ -28,27 +27,4 @@ func (f *ProblemFinder) rejectionProblems(docs *config.Documents) []view.Problem
 		found = append(found, view.EvaluateRejections(subject, run.Instance, &run.RejectionStreak, run.Ended, time.Now())...)
 	}
 	return found
-}
-
-// hangingCallProblems returns a problem if calls of a procedure are still open at unreachable callees of this router.
-func (f *ProblemFinder) hangingCallProblems(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []view.Problem {
-	in := f.reporter.realms
-	var instances []string
-	open := 0
-	for i := range state.Callees {
-		callee := &state.Callees[i]
-		if !callee.Unreachable {
-			continue
-		}
-		_, client, _, here := in.Session(wamp.ID(callee.Session))
-		if !here {
-			continue
-		}
-		running, _ := client.Calls(in.Node.ProcedureID(clusterKey(view.ProcedureKey{Realm: spec.Realm, Match: spec.Match, URI: spec.URI})))
-		if running > 0 {
-			instances = append(instances, callee.Name())
-			open += running
-		}
-	}
-	return view.EvaluateHangingCalls(spec, instances, open)
 }

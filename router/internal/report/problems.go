@@ -48,8 +48,8 @@ type ProblemFinder struct {
 	missingCallees []view.MissingCallee
 	// recoveryQueries holds the queries for the problems with calls that were last found, until they are sent.
 	recoveryQueries []recoveryQuery
-	// probes maps each callee of this router that has not answered a ping yet to that ping.
-	probes map[wamp.ID]*calleeProbe
+	// silent holds the callees of this router that had left a ping unanswered at the last Sample.
+	silent map[wamp.ID]*silentCallee
 }
 
 // NewProblemFinder returns a router's ProblemFinder. documents must return the realms, services and procedures that the
@@ -58,7 +58,7 @@ func NewProblemFinder(reporter *Reporter, recorder *Recorder, clients *transport
 	return &ProblemFinder{reporter: reporter, recorder: recorder, capacity: capacityMonitor{clients: clients}, documents: documents, windows: map[*dealer.Figures]*callWindow{}}
 }
 
-// Sample records how many calls of each procedure have ended so far, and pings the callees that have open calls.
+// Sample records how many calls of each procedure have ended so far, and which callees answer no ping.
 func (f *ProblemFinder) Sample() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -76,7 +76,7 @@ func (f *ProblemFinder) Sample() {
 		}
 	}
 	f.windows = windows
-	f.probeCallees(now)
+	f.findSilentCallees()
 }
 
 func (f *ProblemFinder) window(figures *dealer.Figures) *callWindow {
@@ -209,7 +209,6 @@ func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Pro
 		}
 		state := f.reporter.Procedure(view.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, view.EvaluateProcedure(&p.Spec, &state)...)
-		found = append(found, f.hangingCallProblems(&p.Spec, &state)...)
 		if view.ProcedureLacksOnlyCallee(&p.Spec, &state) {
 			subject := view.Subject{Realm: p.Spec.Realm, URI: p.Spec.URI, Match: p.Spec.Match}
 			vacancies = append(vacancies, view.MissingCallee{Subject: subject, Invoke: p.Spec.Invoke})

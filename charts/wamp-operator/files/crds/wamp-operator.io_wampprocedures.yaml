@@ -230,7 +230,8 @@ spec:
                     default: 3s
                     description: |-
                       unreachableAfter ends the session of a callee, active or standby, whose host has not acknowledged TCP for this
-                      long. A callee that is merely busy is not affected. A duration from 2s to 1h.
+                      long. A callee that is merely busy is not affected. A duration from 2s to 1h. Without failover, the open calls of
+                      such a callee end after 10s, if another callee has or asks for its procedure.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -241,8 +242,9 @@ spec:
                     description: |-
                       unresponsiveAfter ends the session of a callee that has not answered pings for this long. It detects frozen
                       processes, and works behind proxies and sidecars. Set it higher than the longest time for which a handler blocks
-                      the callee's process. A duration from 1s to 1h. If unset, with invoke first or last, the active callee is
-                      disconnected after 10s, but only if it has a standby. Otherwise only limits.keepAlive applies.
+                      the callee's process. A duration from 1s to 1h. If unset, an active callee is disconnected after 10s, but only if
+                      it has a standby, and a worker's open idempotent calls are sent to another one too. A pool skips a worker after 2s
+                      in any case.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

@@ -14,6 +14,7 @@ import (
 type CallerDefaults struct{}
 
 func (CallerDefaults) Room() Waiter                            { return nil }
+func (CallerDefaults) Duplicate(uint64)                        {}
 func (CallerDefaults) Role() []byte                            { return nil }
 func (CallerDefaults) Refusal(string) *registry.Error          { return nil }
 func (CallerDefaults) RetainedPayload() (wamp.Payload, bool)   { return wamp.Payload{}, false }

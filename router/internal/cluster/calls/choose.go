@@ -12,7 +12,7 @@ import (
 // registry.CalleeList, and there are two kinds:
 //
 //   - A restriction says which callees may get a call: its group of spec.traffic, its key, callees that have declined it,
-//     ejection. Restrictions apply to every call. choose enforces them, and the methods of waiting.Selector below expose
+//     ejection, silence. Restrictions apply to every call. choose enforces them, and the methods of waiting.Selector below expose
 //     them to the queue, which requests capacity only from the permitted callees.
 //   - A preference orders the callees that have capacity: round-robin, LocalFirst, LeastBusy. A call that waits because all
 //     callees are busy goes to the first callee that offers capacity.
@@ -176,6 +176,7 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 	if r.isAddressed() {
 		return waiting.Class{Addressed: true}
 	}
+	r.refreshSilent()
 	declined := r.skip.Tried
 	if !slices.IsSorted(declined) {
 		// Sort the callees' IDs, or calls that the same callees declined in different orders would get separate sub-queues,
@@ -212,7 +213,9 @@ func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 	if len(v.Entries) != 1 && v.Open() && !r.Keyed(v) {
 		return nil
 	}
-	return v.Group(r.group(v)).Choose(0, &registry.Skip{Random: func(int) int { return 0 }, Tried: r.skip.Tried, Key: r.skip.Key})
+	r.refreshSilent()
+	skip := registry.Skip{Random: func(int) int { return 0 }, Tried: r.skip.Tried, Key: r.skip.Key, Silent: r.skip.Silent}
+	return v.Group(r.group(v)).Choose(0, &skip)
 }
 
 // IsEligible reports whether the callee e is eligible for the call. It implements waiting.Selector.
@@ -223,8 +226,9 @@ func (r *routing) IsEligible(v *registry.CalleeList, class waiting.Class, e *reg
 	if !v.InGroup(e, class.Group) || !e.Member.Up.Load() || slices.Contains(r.skip.Tried, e.Stamp) {
 		return false
 	}
-	candidates := v.Group(class.Group)
-	return !candidates.Avoids(e) || !candidates.HasOther(&r.skip)
+	r.refreshSilent()
+	// The answer holds for the whole class, which may mix calls with and without a key.
+	return !v.Group(class.Group).PassesOver(e, &registry.Skip{Gone: r.skip.Gone, Tried: r.skip.Tried, Silent: r.skip.Silent})
 }
 
 var undeclared registry.Declaration

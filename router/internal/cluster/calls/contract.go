@@ -69,6 +69,9 @@ type Caller interface {
 	// Sent stores the number by which the call can be canceled or continued (Realm.Cancel, Realm.Continue). It is called
 	// when the call has been sent to another router or is queued at this one. A call that is sent again gets another number.
 	Sent(call uint64)
+	// Duplicate sends an idempotent call to a second callee, because the callee with the given stamp is frozen. The first
+	// answer wins. It never blocks.
+	Duplicate(frozen uint64)
 	// Room returns nil if the caller can accept more progressive results. Otherwise it returns a Waiter that blocks until
 	// the caller can.
 	Room() Waiter

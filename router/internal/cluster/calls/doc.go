@@ -25,7 +25,8 @@
 //
 // A router that cannot deliver a call returns it, with its payload, in a wire.Refused. No callee has seen the call then, so
 // it can be sent to any other callee. A call is delivered a second time only if its callee has declined it, or the dealer
-// retries an idempotent call. In all these cases the call goes back into its queue through requeue.go.
+// retries an idempotent call. In all these cases the call goes back into its queue through requeue.go. The dealer's duplicate of
+// a call at a frozen callee is a call of its own here, with its own Caller.
 //
 // # Waiting
 //

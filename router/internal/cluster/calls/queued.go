@@ -20,6 +20,13 @@ func (r *routing) queue() *waiting.Queue {
 	return r.wait.Queue()
 }
 
+// refreshSilent updates which callees a call that has waited takes for silent. Any other call has just read them.
+func (r *routing) refreshSilent() {
+	if r.wait != nil {
+		r.skip.Silent = r.wait.queues.x.table.Silent.Load()
+	}
+}
+
 // Send makes one attempt to send the queued call. creditFrom is the callee that has reserved capacity for it, or nil. It
 // implements waiting.Request.
 func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
@@ -28,6 +35,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
 		return waiting.SendResult{}
 	}
 	r.skip = registry.Skip{Random: queues.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
+	r.refreshSilent()
 	r.writeBatch = queues.writeBatch
 	r.creditFrom = creditFrom
 	r.credited = creditFrom != nil

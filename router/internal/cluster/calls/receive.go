@@ -25,6 +25,8 @@ func (rt *Router) Receive(from *registry.Member, f *wire.Frame) {
 		rt.onRefused(f.Via, from, f.Refused())
 	case wire.KindAnswer:
 		rt.onAnswer(f.Via, from, f.Answer())
+	case wire.KindCalleeFrozen:
+		rt.onCalleeFrozen(f.CalleeFrozen())
 	case wire.KindCancel:
 		rt.onCancel(f.Via, from, f.Cancel())
 	case wire.KindResultsAck:

@@ -42,6 +42,11 @@ func (c *RemoteCaller) Open() bool { return true }
 // Sent does nothing, because a call from another router is not sent any further.
 func (c *RemoteCaller) Sent(uint64) {}
 
+// Duplicate asks the caller's router, which has the copy of the call, to send it to a second callee.
+func (c *RemoteCaller) Duplicate(frozen uint64) {
+	c.x.reply(c.callerRouter, nil, wire.CalleeFrozen{Number: c.call, Callee: frozen}.Frame())
+}
+
 // Memory returns this router's budget for copies of frames. The caller's own budget is at the caller's router.
 func (c *RemoteCaller) Memory() *budget.Budget { return c.x.Memory }
 

@@ -154,10 +154,19 @@ func (rt *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) 
 	rt.requeue(route)
 }
 
-// Retry queues a new attempt of an idempotent call that was lost. See cluster.Realm.Retry.
-func (rt *Router) Retry(realm string, c *Call) {
+// onCalleeFrozen handles the report that a local caller's call is open at a frozen callee of another router.
+func (rt *Router) onCalleeFrozen(frozen wire.CalleeFrozen) {
+	c, open := rt.open.get(frozen.Number)
+	if open {
+		c.caller.Duplicate(frozen.Callee)
+	}
+}
+
+// Retry queues a new attempt of an idempotent call. See cluster.Realm.Retry.
+func (rt *Router) Retry(realm string, c *Call, except ...uint64) {
 	var route routing
 	route.fromCall(rt, realm, c)
+	route.skip.Tried = except
 	route.mayExceedBudget = true
 	route.ownsContent = true
 	route.original = nil

@@ -76,6 +76,7 @@ func (r *routing) fromCall(x *Router, realm string, c *Call) {
 	r.details = c.Details
 	r.payload = c.Payload
 	r.skip.Random = x.Random
+	r.skip.Silent = x.table.Silent.Load()
 	r.skip.Key = c.Key
 	r.original = c
 	r.writeBatch = c.Via
@@ -92,6 +93,7 @@ func (r *routing) fromRequest(x *Router, via *backlog.Via, request *wire.Request
 	r.flags = CallFlags(request.Flags)
 	r.timeout = request.Timeout
 	r.skip.Random = x.Random
+	r.skip.Silent = x.table.Silent.Load()
 	r.skip.Key = key
 	r.role = request.Role
 	r.waitFor = request.WaitFor

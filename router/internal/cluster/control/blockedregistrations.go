@@ -7,12 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxBlockedRegistrations limits the registration requests that are set aside while they wait for an unresponsive older
-// session of the same instance. These do not count in Machine.Pending, so they hold up no other requests. A limit is needed
+// maxBlockedRegistrations limits the registration requests that are set aside while they wait for an older session that
+// may be dead. These do not count in Machine.Pending, so they hold up no other requests. A limit is needed
 // because each tick visits all requests.
 const maxBlockedRegistrations = 16 << 10
 
-// blockedRegistrations holds the registration requests that wait for an unresponsive older session of the same instance.
+// blockedRegistrations holds the registration requests that wait for the verdict on an older session that holds their
+// procedure (oldersessions.go, hostprobes.go).
 // They cause no work for any router, so they do not count against the limit of pending requests. A session's requests that
 // wait for the same older session form a queue, of which only the first is checked.
 type blockedRegistrations struct {
@@ -53,20 +54,21 @@ func (r *blockedRegistrations) release(a *pendingRegistration) {
 	}
 }
 
-// retryBlockedRegistrations requeues the registration requests that no longer have to wait for an older session of their instance. It
+// retryBlockedRegistrations requeues the registration requests that no longer have to wait for an older session. It
 // handles a limited number in each call.
 func (m *Machine) retryBlockedRegistrations() {
 	room := m.MaxStepSize
 	for _, q := range m.blockedRegistrations.queues {
 		for len(q.registrations) > 0 {
 			a := q.registrations[0]
-			waits := a.awaitsOlderSession && !a.sessionClosed && m.Failover.pingOlderSessions(a) != 0
+			waits := a.awaitsOlderSession && !a.sessionClosed && m.Failover.awaitedSession(a) != 0
 			if waits || room == 0 {
 				break
 			}
 			q.registrations = q.registrations[1:]
 			room--
 			m.blockedRegistrations.release(a)
+			a.deadline = m.Now.Add(OwnerTimeout)
 			m.queueRegisterRequest(a, time.Time{}) // sendDueRegisterRequests skips a request that has ended
 		}
 		if len(q.registrations) == 0 {

@@ -13,6 +13,9 @@
 // version (confirm.go). The wait is one second for a member that does not acknowledge, and five for a member that is busy
 // with other changes. Requests that arrive together share one change and one ack from each member (batch.go).
 //
+// A request for a single procedure first waits until its holder proves to be alive (oldersessions.go, hostprobes.go). Members
+// also tell each other which of their callees answer no ping (silent.go).
+//
 // Subscriptions, sessions and testaments are records of the same lists. After a gap in the versions, the whole list is
 // fetched (transfer.go). Gossip usually carries that list, but the Machine receives it in its place among the link's
 // messages, and grants no registration until then. Members tell each other which links they have. When none has had a link to

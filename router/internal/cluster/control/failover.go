@@ -41,6 +41,7 @@ type Failover struct {
 	deferredRegistrations []*serviceRegistration
 	displacements         displacements
 	liveness              pingState
+	silence               ownSilence
 	// policyChanged is true if a callee has changed the policy of a service's procedure by coming or leaving.
 	policyChanged bool
 }
@@ -51,6 +52,7 @@ func newFailover(m *Machine) *Failover {
 		trackers: map[wamp.ID]*activeCalleeTracker{}, dirty: map[wamp.ID]struct{}{}, dirtyAtTick: map[wamp.ID]struct{}{},
 		unfinishedElections: map[registry.ProcedureKey]wamp.ID{},
 		localSwitchovers:    map[uint64]localSwitchover{}, liveness: newPingState(),
+		silence:       ownSilence{sessions: map[wamp.ID]struct{}{}},
 		displacements: displacements{revoked: map[registry.RecordKey]time.Time{}},
 	}
 	f.election = election.New(f, m.Table, m.Self, m.logger)
@@ -74,6 +76,7 @@ func (f *Failover) MissingPermissions(service registry.ProcedureKey, role string
 func (f *Failover) tick() {
 	f.election.Tick()
 	f.expirePings()
+	f.announceSilentCallees()
 	f.retryDeferredRegistrations()
 	f.retryDisplacements()
 	maps.Copy(f.dirty, f.dirtyAtTick)

@@ -364,6 +364,12 @@ func (m *Machine) handle(p *Peer, msg Message) {
 		m.Failover.onCalleePing(p, msg)
 	case *calleeAlive:
 		m.Failover.onCalleeAlive(msg.Session)
+	case *silentCallees:
+		m.Failover.onSilentCallees(p, msg.Sessions)
+	case *hostProbe:
+		m.Failover.onHostProbe(msg.Session)
+	case *hostReachable:
+		m.Failover.onHostReachable(msg.Session)
 	case *electionUpdate:
 		m.onClusterSize(p, msg.Replicas)
 		m.Failover.election.Receive(p.Member, (*election.News)(msg))

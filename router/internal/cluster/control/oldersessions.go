@@ -34,6 +34,7 @@ const (
 func (f *Failover) noteSession(info *registry.SessionInfo, added bool) {
 	if !added && info.Member == f.m.Self {
 		delete(f.liveness.pings, info.Session)
+		f.SetSilent(info.Session, false)
 		f.election.CloseSession(info.Session)
 	}
 	instance, named := info.Instance()
@@ -81,14 +82,13 @@ func (f *Failover) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
 	if d := f.m.Table.Declaration(a.key.Procedure()); d != nil && d.Override {
 		single = d.Invoke == registry.Single
 	}
-	askedAt := a.deadline.Add(-OwnerTimeout)
 	pinged := 0
 	for _, session := range namesakes {
 		e := p.Callees().Find(func(e *registry.Entry) bool { return e.Session == session && !e.Left() })
 		if e == nil {
 			continue
 		}
-		if f.pingOlderSession(e, askedAt, single) && single {
+		if f.pingOlderSession(e, a.askedAt, single) && single {
 			awaited = session
 		}
 		pinged++

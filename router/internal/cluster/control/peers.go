@@ -9,6 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/majority"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Peer is this member's view of another member.
@@ -19,6 +20,10 @@ type Peer struct {
 	linkCount uint64 // how many times a link to the peer has come up
 	greeted   bool   // true if the peer's first message has arrived on the current link
 	state     State
+	// Protocol is the protocol version of the current or last link.
+	Protocol int
+	// silent holds the peer's sessions that answer no ping.
+	silent []wamp.ID
 	// DownSince is the time since which no member has had a link to the peer, as far as this member knows. It is zero while
 	// this member is linked to the peer.
 	DownSince time.Time
@@ -129,6 +134,7 @@ func (m *Machine) removePeer(p *Peer) {
 	m.Table.Members.Delete(p.Hash)
 	m.Peers = slices.DeleteFunc(m.Peers, func(q *Peer) bool { return q == p })
 	m.dropRegisterRequestsFrom(p)
+	m.Failover.onSilentCallees(p, nil)
 	m.membershipChanged = true
 }
 
@@ -164,6 +170,7 @@ func (m *Machine) LinkUp(id member.ID, replica string) {
 	}
 	m.Send(p, greet)
 	m.announceClusterSize(p)
+	m.Failover.resetSilentCallees(p)
 	for _, message := range m.Failover.election.InitialSyncMessages() {
 		m.Send(p, electionMessage(message))
 	}

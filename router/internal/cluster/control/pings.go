@@ -65,6 +65,8 @@ type pingHistory struct {
 	unansweredSince, sentAt time.Time
 	answeredAt              time.Time
 	usedAt                  time.Time
+	// hostProbedAt is when the latest unanswered hostProbe was sent, or zero. hostReachableAt is when the last one was answered.
+	hostProbedAt, hostReachableAt time.Time
 	// unregisteredAt is when a registration of the session was last removed.
 	unregisteredAt time.Time
 	// blocksRegister is true if, at the latest ping request, the session blocked a REGISTER by another session of its
@@ -170,7 +172,7 @@ func (f *Failover) ping(session wamp.ID) *ping {
 	if pings[session] != nil {
 		return pings[session]
 	}
-	callee, ok := f.sessionHandle(session).(Callee)
+	callee, ok := calleeOf(f.sessionHandle(session))
 	if !ok || f.m.Resume == nil {
 		return nil
 	}

@@ -61,6 +61,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		before := p.Callees()
 		m.updateCallees(p, e, &entry, nil)
 		m.Failover.election.OnRegistrationChanged(p, before, nil, &entry)
+		noteRivals(p.Callees(), &entry)
 		m.noteConflictingCallees(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {

@@ -20,12 +20,13 @@ type pendingRegistration struct {
 	callee     Callee
 	done       func(wamp.ID, error)
 	dependents []dependentRequest // the session's later REGISTERs that wait for this one
+	askedAt    time.Time
 	deadline   time.Time
 	// notBefore is the earliest time at which the request may be sent or resent.
 	notBefore time.Time
 	sentTo    *registry.Member // the router that was asked to approve it; nil if unsent
 	queued    bool             // true while the request waits in the send queue
-	// awaitsOlderSession is true while the request waits for an older session of the same instance to answer a ping or end.
+	// awaitsOlderSession is true while the request waits for a session that holds the procedure to answer or to end.
 	awaitsOlderSession bool
 	// sessionClosed is true if the session has closed, so that the registration must not be made even if it is approved.
 	sessionClosed bool
@@ -104,7 +105,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 	m.lastRequestNumber++
 	a := &pendingRegistration{
 		number: m.lastRequestNumber, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
-		done: done, deadline: m.Now.Add(OwnerTimeout),
+		done: done, askedAt: m.Now, deadline: m.Now.Add(OwnerTimeout),
 	}
 	m.pendingRegistrations[a.number], m.pendingRegistrationsByKey[k] = a, a
 	m.queueRegisterRequest(a, time.Time{})
@@ -254,7 +255,7 @@ func (m *Machine) sendDueRegisterRequests() {
 func (m *Machine) expireRegisterRequests() {
 	inMinority := m.Table.InMinority.Load()
 	mustFail := func(a *pendingRegistration) bool {
-		return inMinority || (!m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraApprovalTimeout(a))))
+		return inMinority || (!a.awaitsOlderSession && !m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraApprovalTimeout(a))))
 	}
 	for _, a := range m.selectRegisterRequests(mustFail) {
 		switch {
@@ -279,8 +280,8 @@ func (m *Machine) extraApprovalTimeout(a *pendingRegistration) time.Duration {
 	return 0
 }
 
-// sendRegisterRequest sends a registration request to the router that owns its procedure, or holds it back while another session of the
-// same instance is being pinged. It returns false if no owner is reachable.
+// sendRegisterRequest sends a registration request to the router that owns its procedure, or holds it back while a session that holds
+// the procedure is being probed. It returns false if no owner is reachable.
 func (m *Machine) sendRegisterRequest(a *pendingRegistration) bool {
 	if a.sessionClosed {
 		m.removePendingRegistration(a)
@@ -289,8 +290,8 @@ func (m *Machine) sendRegisterRequest(a *pendingRegistration) bool {
 	if a.awaitsOlderSession {
 		return true
 	}
-	if namesake := m.Failover.pingOlderSessions(a); namesake != 0 {
-		m.blockedRegistrations.add(a, namesake)
+	if holder := m.Failover.awaitedSession(a); holder != 0 {
+		m.blockedRegistrations.add(a, holder)
 		return true
 	}
 	owner := a.slot.Owner.Load()
@@ -438,7 +439,7 @@ func (m *Machine) cancelRegisterBackoff() {
 }
 
 // Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxBlockedRegistrations requests that
-// only wait for a ping of another session of the same instance.
+// only wait for the verdict on a session that holds their procedure.
 func (m *Machine) Pending() int {
 	waitForRivals := len(m.Failover.deferredRegistrations) + len(m.Failover.displacements.waiting)
 	return len(m.pendingRegistrations) + m.dependentRequestCount + len(m.confirmations) + waitForRivals - min(m.blockedRegistrations.requests, maxBlockedRegistrations)

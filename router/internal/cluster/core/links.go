@@ -29,7 +29,9 @@ func (c *Core) LinkUp(id member.ID, replica string, l Link) (to *registry.Member
 			return
 		}
 		c.links[id] = l
-		to = m.AddPeer(id, replica).Member
+		peer := m.AddPeer(id, replica)
+		peer.Protocol = l.Version()
+		to = peer.Member
 		var current registry.Link = l
 		to.Link.Store(&current)
 		to.LastConfirmed.Store(0)

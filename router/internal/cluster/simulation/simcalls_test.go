@@ -160,8 +160,8 @@ func (w *simCluster) wasRedirected(inv *simInvocation, later *simCall) bool {
 			return true
 		}
 		if back.Callee == inv.callee.stamp {
-			// Calls avoid an ejected callee, unless they are rerouted because the other callees have declined them.
-			return later.record.WasDeclined() && inv.callee.ejectedBetween(call.begun, w.net.now)
+			// Calls avoid an ejected or silent callee, unless they are rerouted because the other callees have declined them.
+			return later.record.WasDeclined() && (inv.callee.ejectedBetween(call.begun, w.net.now) || inv.callee.silentBetween(call.begun, w.net.now))
 		}
 		switch back.Reason {
 		case 0, waiting.Gone, waiting.Limit: // the reason 0 means that a callee at the caller's own router has left
@@ -244,6 +244,7 @@ func (w *simCluster) judgeDelivery(inv *simInvocation) {
 	w.judgeOrderAtRouter(inv)
 	w.judgeFairness(inv)
 	w.judgeEjected(c, call)
+	w.judgeSilent(c, call)
 }
 
 // judgeOrderAtRouter checks more than P7 promises: calls that never waited keep their order among all callees of a router. Order

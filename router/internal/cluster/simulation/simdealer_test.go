@@ -224,11 +224,11 @@ func (r *simRealm) Return(d *calls.Delivery) {
 }
 
 // Retry implements dealer.Realm.
-func (r *simRealm) Retry(c *calls.Call) {
+func (r *simRealm) Retry(c *calls.Call, except ...uint64) {
 	r.node.post(&r.w.net.bubble.resends, uint64(callNumber(c.Payload.Args)), func() {
 		r.w.callOf(c.Payload).lost++
 		r.w.stats.Again++
-		r.Realm.Retry(c)
+		r.Realm.Retry(c, except...)
 	})
 }
 

@@ -16,6 +16,8 @@ type simFaults struct {
 	crash, silent, join, storm, leave, rolling time.Duration
 	sever, pause, slow, oneWay, split, flap    time.Duration
 	longStep                                   time.Duration
+	// silence is set only by the test in silence_test.go.
+	silence time.Duration
 	// starve is set only by the tests in starved_test.go.
 	starve time.Duration
 	// The following faults are enabled only by withBrokenNetwork.
@@ -66,6 +68,7 @@ func (w *simCluster) scheduleFaults(t simFaults, end time.Time) {
 		{t.oneWay, w.cutRandomLinkOneWay}, {t.split, w.splitRandomly}, {t.flap, w.flapRandomSplit}, {t.longStep, w.blockRandomStateMachine},
 		{t.starve, w.starveRandomRouter}, {t.stop, w.stopRandomConnection}, {t.sizeLimit, w.limitSizeOnRandomLink}, {t.resets, w.resetRandomLinkRepeatedly},
 		{t.outage, w.isolateRandomRouter}, {t.delay, w.delayRandomLink}, {t.narrow, w.throttleRandomLink},
+		{t.silence, w.silenceRandomCallee},
 	} {
 		if f.mean > 0 {
 			w.repeatRandomly(f.mean, end, f.do)

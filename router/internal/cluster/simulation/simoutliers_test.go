@@ -75,7 +75,7 @@ func (w *simCluster) judgeEjected(c *simCallee, call *simCall) {
 	}
 	for _, o := range w.of[c.uri] {
 		if o != c && o.isRegistered() && o.confirmed.Before(call.begun.Add(-disagreementWindow)) && !o.ejectedBetween(call.begun, s.now) &&
-			len(o.busy) == 0 && o.node.m.State == control.Ready && w.hasStableLinks(o.node) {
+			!o.silentBetween(call.begun, s.now) && len(o.busy) == 0 && o.node.m.State == control.Ready && w.hasStableLinks(o.node) {
 			s.fail("a call of %s at %s went to session %d at %s, which is ejected, and not to %d at %s", c.uri, call.node.id, c.session, c.node.id, o.session, o.node.id)
 		}
 	}

@@ -259,7 +259,7 @@ func (w *simCluster) skippedCallee(uri string, a, b *simTurn) *simCallee {
 			continue
 		}
 		there := !c.confirmed.IsZero() && c.confirmed.Before(a.dealt) && (c.ended.IsZero() || c.ended.After(b.delivered))
-		if there && !c.ejectedBetween(a.dealt, b.dealt) && !w.wasUnreachableBetween(c, a, b) && !w.missedTurn(c, a, b) {
+		if there && !c.ejectedBetween(a.dealt, b.dealt) && !c.silentBetween(a.dealt, b.dealt) && !w.wasUnreachableBetween(c, a, b) && !w.missedTurn(c, a, b) {
 			return c
 		}
 	}

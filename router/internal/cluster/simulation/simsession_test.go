@@ -29,6 +29,8 @@ type simSession struct {
 	leaving bool
 	// caller reports that the session has made a call.
 	caller bool
+	// silence is zero unless the session has fallen silent.
+	silence simSilence
 
 	lastRequest wamp.ID
 	// callees holds all registrations of the session. requests holds those with an unanswered REGISTER or UNREGISTER.

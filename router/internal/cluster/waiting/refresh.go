@@ -22,6 +22,8 @@ type routingState struct {
 	rules          routingSettings
 	// availabilityHash is a hash of the routing inputs that can change without a new callee list, such as which routers are up.
 	availabilityHash uint64
+	// silent holds the callees that answered no ping at the last refresh.
+	silent *registry.SilentSessions
 	// invalid is true if the next refresh must route all calls again.
 	invalid bool
 	// changedAt is the time of the first Machine.CalleesChanged since the last refresh, or zero. It forces a refresh,
@@ -85,12 +87,13 @@ func (q *Queue) refresh() {
 		q.invalid = true
 	}
 	reach := q.hashAvailability(p, list)
-	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.availabilityHash {
+	silent := m.table.Silent.Load()
+	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.availabilityHash && silent == q.silent {
 		return
 	}
 	now := routingSettings{
 		p, list.Invoke, list.Selection, list.KeyWaits, list.NeedsMajority, m.table.InMinority.Load(), m.table.ActiveCalleeInDoubt(list),
-		list.TrafficState(), settingsOf(list.Pool),
+		list.TrafficState(silent), settingsOf(list.Pool),
 	}
 	all := q.invalid || now != q.rules
 	var candidates []*registry.Entry
@@ -101,6 +104,7 @@ func (q *Queue) refresh() {
 	q.procedure = p
 	q.callees = list
 	q.availabilityHash = reach
+	q.silent = silent
 	q.rules = now
 	q.adoptPolicy(now.queue)
 	q.invalid = false

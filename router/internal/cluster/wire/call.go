@@ -291,6 +291,24 @@ func (f *Frame) Answer() Answer {
 	}
 }
 
+// CalleeFrozen goes from the callee's router to the caller's, and asks it to send an idempotent call to a second callee. The
+// call stays open at the frozen one. A router that does not know this kind leaves the call there.
+type CalleeFrozen struct {
+	Number uint64
+	// Callee is the stamp of the frozen callee.
+	Callee uint64
+}
+
+// Frame implements Message.
+func (c CalleeFrozen) Frame() Frame {
+	return Frame{Kind: KindCalleeFrozen, number: c.Number, stamp: c.Callee}
+}
+
+// CalleeFrozen returns the content of a frame of KindCalleeFrozen.
+func (f *Frame) CalleeFrozen() CalleeFrozen {
+	return CalleeFrozen{Number: f.number, Callee: f.stamp}
+}
+
 // Cancel goes from the caller's router along the path of a call, and interrupts its callee.
 type Cancel struct {
 	Number uint64

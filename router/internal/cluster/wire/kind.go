@@ -37,6 +37,7 @@ const (
 	KindEndedCallsQuery       Kind = 27
 	KindEndedCalls            Kind = 28
 	KindTurnTaken             Kind = 29
+	KindCalleeFrozen          Kind = 30
 	KindNote                  Kind = 40
 	KindEventsAck             Kind = 64
 	KindFragment              Kind = 65
@@ -71,6 +72,7 @@ var kindNames = map[Kind]string{
 	KindEndedCallsQuery:       "EndedCallsQuery",
 	KindEndedCalls:            "EndedCalls",
 	KindTurnTaken:             "TurnTaken",
+	KindCalleeFrozen:          "CalleeFrozen",
 	KindNote:                  "Note",
 	KindEventsAck:             "EventsAck",
 	KindFragment:              "Fragment",

@@ -63,6 +63,7 @@ func examples(version int) []example {
 		{"turn", turn, 0},
 		{"routed", Routed{Number: 0x11, To: 0x33, Callee: 0x44}, 0},
 		{"turn taken", TurnTaken{Procedure: procedure, Callee: 0x44}, 0},
+		{"callee frozen", CalleeFrozen{Number: 0x11, Callee: 0x44}, 10},
 		{"refused call", refusal(call, waiting.Limit), 0},
 		{"refused deal", refusal(deal, waiting.NotOwner), 0},
 		{"refused turn", refusal(turn, waiting.Stale), 0},

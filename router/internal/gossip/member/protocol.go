@@ -8,7 +8,10 @@ package member
 
 const (
 	// CurrentProtocol is the protocol version of this release, for links and for the routers' data in gossip.
-	CurrentProtocol = 9
+	CurrentProtocol = 10
 	// OldestProtocol is the oldest version that this release supports.
 	OldestProtocol = 9
+	// SilenceProtocol is the first version in which routers tell each other of silent callees, and probe the host of a callee
+	// for another router.
+	SilenceProtocol = 10
 )

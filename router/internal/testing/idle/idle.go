@@ -40,7 +40,10 @@ func (Callee) AwaitGap(bool)                                      {}
 func (Callee) NoteDelay(longcalls.Call)                           {}
 
 func (Callee) Quiescing() bool                          { return false }
+func (Callee) Forcing() bool                            { return false }
 func (Callee) Probe(func()) bool                        { return false }
+func (Callee) ProbeHost(func()) bool                    { return false }
+func (Callee) NoteRival()                               {}
 func (Callee) Drop(string)                              {}
 func (Callee) SetLivenessDoubt(liveness.SuspicionLevel) {}
 

@@ -24,6 +24,8 @@ type flow struct {
 	last     time.Time // arrival time of the last segment
 	unread   int       // bytes that were sent but not yet read
 	unacked  int       // bytes that were read, but whose acknowledgment the network blocks
+	received uint32    // bytes that were read
+	sender   sender
 	broken   *reset
 	stopped  bool // the network drops this direction permanently
 	aborted  bool // the network has reset both ends
@@ -158,6 +160,7 @@ func (f *flow) take(b []byte) (n int, wait time.Duration, err error) {
 		f.segments = f.segments[1:]
 	}
 	f.unread -= n
+	f.received += uint32(n)
 	if !f.back.passes() {
 		f.unacked += n
 	}
@@ -236,6 +239,7 @@ func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	}
 	f.push(append([]byte(nil), b[:n]...))
 	f.unread += n
+	f.countSegment()
 	f.net.sent[direction{f.from.ip, f.to.ip}] += n
 	// The receiving host answers with a reset if it has restarted or has closed its end of the connection.
 	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || f.readEnd && f.passes()) {

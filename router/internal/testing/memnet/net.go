@@ -63,6 +63,7 @@ type Host struct {
 	// gone means that the process has exited, so the machine answers with resets. dark means that the machine is down too, so nothing
 	// answers. paused means that the process is suspended.
 	gone, dark, paused bool
+	showsAcks          bool // see ShowAcknowledgements
 	ports              map[int]*listener
 	udp                *transport
 	parked             []func() // deliveries of the packets that arrived during a pause

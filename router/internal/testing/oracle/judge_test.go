@@ -117,16 +117,27 @@ func (r *run) steady(p *procedure) bool {
 	return len(r.outages) == 0 && p.stable() && !r.ejected[p]
 }
 
+// fillsConnections reports whether the workload can fill the connection of a callee that stalls, which is then skipped as busy.
+func (r *run) fillsConnections() bool {
+	return slices.ContainsFunc(r.calls, func(c *call) bool { return c.size > 20_000 || c.stream > 0 || c.from.floods })
+}
+
 // checkRotation checks that the calls without a key are spread evenly while the callees do not change.
 func (r *run) checkRotation(p *procedure) {
 	rotates := p.invoke == "roundrobin" && !p.localRotation && p.concurrency == 0 && (p.selection == "" || p.selection == "Key")
-	if !rotates || !r.steady(p) || r.calleeStalled(p, span{0, forever}) {
+	if !rotates || !r.steady(p) || r.calleeStalled(p, span{0, forever}) && r.fillsConnections() {
 		return
 	}
 	var ops []history.Op
 	callees := r.registrations[p]
-	for i := range callees {
-		ops = append(ops, history.Op{Kind: history.Register, Callee: int64(i + 1), Start: -2, End: -1})
+	for i, reg := range callees {
+		id := int64(i + 1)
+		ops = append(ops, history.Op{Kind: history.Register, Callee: id, Start: -2, End: -1})
+		if skipped, mayBe := reg.callee.record.MayBeSkipped(); mayBe {
+			from, to := int64(skipped.From), int64(skipped.To)
+			ops = append(ops, history.Op{Kind: history.Unregister, Callee: id, Start: from, End: from})
+			ops = append(ops, history.Op{Kind: history.Register, Callee: id, Start: to, End: to})
+		}
 	}
 	for _, c := range r.calls {
 		switch {

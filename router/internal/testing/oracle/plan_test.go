@@ -55,6 +55,7 @@ type program struct {
 	floods          bool          // keeps calling when memory is used up, so the router may stop reading from it
 	reconnect       time.Duration
 	stalls          span // the interval in which the program does not read its connection
+	freezes         bool // the program sends no pings either while it stalls, so routers take it for frozen
 	offers          []offer
 	reader          *reader // nil unless the program reads stored events
 }

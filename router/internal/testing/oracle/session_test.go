@@ -84,11 +84,20 @@ func (s *session) serve() {
 	for more := true; more; {
 		kind, frame, err := s.socket.read()
 		if now := r.now(); s.stalls.has(now) {
+			r.do(func() { s.noteFreeze(now) })
 			time.Sleep(s.stalls.to - now)
 		}
 		r.do(func() { more = err == nil && !r.over.Load() && s.receive(kind, frame) })
 	}
 	r.do(s.end)
+}
+
+// noteFreeze tells the judge that the session stalls from now on, if routers can notice that. They ping it on RawSocket
+// only if it has pinged them.
+func (s *session) noteFreeze(now time.Duration) {
+	if s.freezes && s.pongs > 0 && s.record.Frozen == (judge.Span{}) {
+		s.record.Frozen = judge.Span{From: now, To: s.stalls.to}
+	}
 }
 
 // receive handles a frame, and reports whether the connection stays open.
@@ -273,6 +282,9 @@ func (reg *registration) end() {
 }
 
 func (s *session) ping() {
+	if s.freezes && s.stalls.has(s.run.now()) {
+		return
+	}
 	s.pings = append(s.pings, span{s.run.now(), forever})
 	s.socket.send(framePing, make([]byte, 5))
 }

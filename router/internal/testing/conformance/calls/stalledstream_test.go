@@ -144,24 +144,30 @@ func TestCalleeThatHasNotPingedIsHeldBrieflyOnWebSocket(t *testing.T) {
 	}
 }
 
-// A callee may exit once it has written its stream. Its kernel then answers a pong with a reset, and discards the unsent results.
+// A callee may exit once it has written its stream. Its kernel then answers a ping or a pong with a reset, and discards the unsent
+// results.
 func TestHeldCalleeGetsPongsOnlyIfItHasPinged(t *testing.T) {
-	for name, pings := range map[string]bool{"pinged": true, "never pinged": false} {
+	for name, test := range map[string]struct {
+		pings   bool
+		windows int // how many windows the router holds the callee back
+		window  time.Duration
+	}{"pinged": {true, 5, 4 * time.Second}, "never pinged": {false, 1, 3 * time.Second}} {
 		t.Run(name, func(t *testing.T) {
 			withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
 				host := c.ClientHost("10.0.2.1")
 				conn := c.DialFrom(host, "ws://"+c.Address(0)+"/ws", wamp.MessagePack)
 				callee := must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil))
-				if pings {
+				if test.pings {
 					conn.Liveness().Ping()
 				}
 				stream := openStalledStreams(t, c, callee, receiveProgress, 1)[0]
+				mustRegister(t, c.Join(1), suite.URI, nil, nil) // a callee with a standby is pinged when it is quiet
 				go stream.fill()
-				for range 5 {
+				for range test.windows {
 					before := c.Net.Sent(c.IP(0), host.IP())
-					time.Sleep(4 * time.Second)
-					if sent := c.Net.Sent(c.IP(0), host.IP()) - before; (sent > 0) != pings {
-						t.Fatalf("the router has sent %d bytes to the callee in 4 s", sent)
+					time.Sleep(test.window)
+					if sent := c.Net.Sent(c.IP(0), host.IP()) - before; (sent > 0) != test.pings {
+						t.Fatalf("the router has sent %d bytes to the callee in %v", sent, test.window)
 					}
 				}
 			})

@@ -85,7 +85,7 @@ func wantAnswerAtEveryRouter(t *testing.T, c *routertest.Cluster, callee string)
 func TestFrozenCalleeKeepsItsOpenCallWhileTheStandbyGetsNewOnes(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "last"} {
-		for _, more := range []string{"", ", idempotent: true", ", concurrency: 1"} {
+		for _, more := range []string{"", ", concurrency: 1"} {
 			withProcedure(t, "invoke: "+invoke+more, func(t *testing.T, c *routertest.Cluster) {
 				startPair(t, c, invoke)
 				caller := c.Join(2)

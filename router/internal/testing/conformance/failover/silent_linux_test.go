@@ -6,8 +6,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -67,31 +65,6 @@ func awaitUnreachable(t *testing.T, dev *router.Dev, want bool) {
 	for _, r := range dev.Routers {
 		suite.Eventually(t, "the expected reachability of the first callee", func() bool {
 			return r.Procedure(view.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees[0].Unreachable == want
-		})
-	}
-}
-
-func TestCallsWithoutATimeoutThatHangAtALostCalleeAreListedAsAProblemByTheAdminAPI(t *testing.T) {
-	t.Parallel()
-	for fields, want := range map[string]bool{"invoke: first": true, "invoke: first, timeout: 10m": false} {
-		t.Run(fields, func(t *testing.T) {
-			t.Parallel()
-			dev := startRoutersWithProcedure(t, fields)
-			primary, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
-			registerBlocking(t, primary, "primary", 0)
-			cut(true)
-			suite.Join(t, dev, 1).StartCall(suite.URI)
-			var problems []view.Problem
-			suite.Eventually(t, "the problem of the unreachable callee", func() bool {
-				problems = suite.Inspect[view.Problems](t, dev.Routers[0], "/v1/problems").Problems
-				return slices.ContainsFunc(problems, func(p view.Problem) bool { return p.Reason == view.NoUsableCallee })
-			})
-			named := func(p view.Problem) bool {
-				return p.Reason == view.CallsHang && strings.Contains(p.Text, "1 open call")
-			}
-			if slices.ContainsFunc(problems, named) != want {
-				t.Errorf("the problems are %+v, want the hanging calls among them: %v", problems, want)
-			}
 		})
 	}
 }

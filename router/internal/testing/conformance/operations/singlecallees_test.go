@@ -61,7 +61,7 @@ func TestFrozenWorkersAreNamedButNotThoseWithLongCalls(t *testing.T) {
 		s.caller.StartCall("device.read")
 		callFor(s.caller, "stock.get", 600*time.Millisecond)
 		time.Sleep(25 * time.Second)
-		s.expectProblems(`CalleeFrozen: Realm realm1: .* "device" at \S+0 left 1 call .* in a WampProcedure .*\n` +
+		s.expectProblems(`CalleeFrozen: Realm realm1: .* "device" at \S+0 left 1 call .* a WampProcedure .*\n` +
 			`CalleeFrozen: .*\. "a" at \S+0 left 2 calls .*\nCalleeFrozen: .*\. "<b> \\"x\\"" at \S+1 left 2 calls .*`)
 		s.expectCalleeNotices("")
 	})

@@ -25,7 +25,7 @@ func (p *Proxy) serve(client net.Conn, number int64) {
 	case <-p.ctx.Done():
 		return
 	}
-	target, err := net.Dial("tcp", p.nextTarget())
+	target, err := p.dial()
 	if err != nil {
 		p.Failed.Add(1)
 		return

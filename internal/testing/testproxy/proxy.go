@@ -30,6 +30,8 @@ type Proxy struct {
 	// HalfClose keeps one direction of a connection open after the other has ended. By default, both end together.
 	HalfClose atomic.Bool
 
+	// dial connects to a target.
+	dial func() (net.Conn, error)
 	// ctx ends when the proxy is closed.
 	ctx     context.Context
 	stop    func()
@@ -56,7 +58,24 @@ func Start(t testing.TB, targets ...string) *Proxy {
 	must.Succeed(t, err)
 	listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	must.Succeed(t, err)
-	p := &Proxy{Address: listener.Addr().String(), targets: slices.Clone(targets), clients: map[net.Conn]bool{}, released: make(chan struct{})}
+	p := &Proxy{targets: slices.Clone(targets)}
+	p.dial = func() (net.Conn, error) { return net.Dial("tcp", p.nextTarget()) }
+	p.start(t, listener)
+	return p
+}
+
+// Serve is like Start for a proxy that calls dial for each connection of listener, for example in another network namespace.
+// Add, Remove and HalfClose do not apply to it.
+func Serve(t testing.TB, listener net.Listener, dial func() (net.Conn, error)) *Proxy {
+	p := &Proxy{dial: dial}
+	p.start(t, listener)
+	return p
+}
+
+func (p *Proxy) start(t testing.TB, listener net.Listener) {
+	p.Address = listener.Addr().String()
+	p.clients = map[net.Conn]bool{}
+	p.released = make(chan struct{})
 	p.Release()
 	ctx, cancel := context.WithCancel(context.Background())
 	p.ctx = ctx
@@ -75,7 +94,6 @@ func Start(t testing.TB, targets ...string) *Proxy {
 		}
 	})
 	t.Cleanup(p.Close)
-	return p
 }
 
 // URL returns the address of a router's WebSocket endpoint behind the proxy.

@@ -60,13 +60,10 @@ func (h *Host) SetLine(r Rule) {
 func (l *Lab) Run(cmd *exec.Cmd) error { return l.clients.do(cmd.Start) }
 
 // Listen opens a loopback port in the clients' network namespace.
-func (l *Lab) Listen() (ln net.Listener, err error) {
-	err = l.clients.do(func() (err error) {
-		ln, err = net.Listen("tcp", "127.0.0.1:0")
-		return err
-	})
-	return ln, err
-}
+func (l *Lab) Listen() (net.Listener, error) { return l.clients.listen() }
+
+// Listen opens a loopback port on the host.
+func (h *Host) Listen() (net.Listener, error) { return h.space.listen() }
 
 // IP returns the address at which other hosts reach this one.
 func (h *Host) IP() string { return fmt.Sprintf("%s.%d", clusterNet, h.port+1) }

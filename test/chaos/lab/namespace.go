@@ -3,6 +3,7 @@ package lab
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"runtime"
@@ -48,6 +49,15 @@ func (n *namespace) do(f func() error) error {
 		return os.ErrClosed
 	}
 	return onThread(func() error { return unix.Setns(int(n.file.Fd()), unix.CLONE_NEWNET) }, f)
+}
+
+// listen opens a loopback port in the namespace.
+func (n *namespace) listen() (ln net.Listener, err error) {
+	err = n.do(func() (err error) {
+		ln, err = net.Listen("tcp", "127.0.0.1:0")
+		return err
+	})
+	return ln, err
 }
 
 // path returns a file path by which programs such as ip and nsenter can refer to the open namespace.

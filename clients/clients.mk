@@ -21,9 +21,9 @@ HAPROXY ?= $(or $(shell command -v haproxy),/usr/sbin/haproxy)
 CLIENTS_MODULES := clients/node_modules/go.mod $(patsubst %,test/contract/%/node_modules/.package-lock.json,oldest express typescript5 quicktype)
 
 PYTHON_SOURCES := clients/python/wamp_service clients/python/tests $(wildcard test/contract/programs/*.py) test/chaos/ledger/service.py examples/python \
-	examples/shop/orders $(wildcard test/day/programs/*.py) test/bench/packages/worker.py
+	examples/shop/orders $(wildcard test/day/programs/*.py) test/bench/packages/worker.py test/interop/failover/callees.py
 JAVASCRIPT_SOURCES := clients/javascript test/contract/programs test/contract/express test/chaos/ledger examples/javascript examples/shop/page examples/shop/front test/day/programs \
-	test/bench/packages
+	test/bench/packages test/interop/failover
 # The examples of the manual reuse names such as service.py, so mypy checks one folder at a time.
 GUIDE_SOURCES := $(wildcard examples/tutorial examples/guides/*)
 PYTHON_GUIDES := $(foreach folder,$(GUIDE_SOURCES),$(if $(wildcard $(folder)/*.py $(folder)/*/*.py),$(folder)))

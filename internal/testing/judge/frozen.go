@@ -33,7 +33,7 @@ func (j *Judge) CheckFrozen(inv *Invocation) {
 	routed := Span{From: c.Life.From, To: c.Life.From + j.Slack}
 	answers := func(r *Registration) bool {
 		skipped, mayBe := r.Callee.MayBeSkipped()
-		return r.Concurrency == 0 && !(mayBe && skipped.Overlaps(routed)) && j.reaches(c, r, routed) && !appliesTo(j.Avoided, inv, r)
+		return r.Concurrency == 0 && (!mayBe || !skipped.Overlaps(routed)) && j.reaches(c, r, routed) && !appliesTo(j.Avoided, inv, r)
 	}
 	if slices.ContainsFunc(p.Registrations, answers) && !j.delayed(routed, c.Caller) {
 		j.failf("P2", "frozen", "the call went to a frozen worker, although another one answered pings: %v", c)

@@ -28,7 +28,7 @@ func (o *obsoleteTerm) start(replica int, name string) *wamptest.Client {
 	o.t.Helper()
 	callee := o.c.JoinWith(replica, map[string]any{"authextra": map[string]any{"instance": name}})
 	_, err := callee.Register(suite.URI, nil, func(m *wamptest.Message) {
-		term := int64(wholeNumber(wamptest.Details(m)["_term"]))
+		term := wholeNumber(wamptest.Details(m)["_term"])
 		if term != 0 && o.longOpen.Load() {
 			o.t.Errorf("%s got a call in term %d while a call of the obsolete term %d is open", name, term, o.longTerm.Load())
 		}
@@ -71,7 +71,7 @@ func (o *obsoleteTerm) expectCallsAt(want string, within time.Duration, long <-c
 		if took := time.Since(began); m.Args[0] != want || took > within {
 			o.t.Fatalf("%v answered after %v, want %s within %v", m.Args[0], took, want, within)
 		}
-		term = int64(wholeNumber(m.Args[1]))
+		term = wholeNumber(m.Args[1])
 	}
 	if term <= o.longTerm.Load() {
 		o.t.Errorf("the last call has term %d, want a larger one than the obsolete %d", term, o.longTerm.Load())

@@ -13,8 +13,8 @@ import (
 
 // plainObject returns the value that kubectl would send for a YAML document, or false if only kubectl's library can tell.
 func (d *document) plainObject() (map[string]any, bool) {
-	// The syntax tree does not show tags, escapes and directives as they are written.
-	if bytes.ContainsAny(d.source, `!\%?`) {
+	// The syntax tree does not show tags, escapes and directives as they are written, and kubectl refuses tabs in more places.
+	if bytes.ContainsAny(d.source, "!\\%?\t") {
 		return nil, false
 	}
 	value, isPlain := plainValue(d.Node)

@@ -15,6 +15,7 @@ import (
 func FuzzPlainObject(f *testing.F) {
 	f.Add(goodRealm)
 	f.Add(goodProcedure)
+	f.Add("a: b\n# one\n\t# two\nc: d\n")
 	scalars := `a no N Off null ~ True true 0 -0 -1 +1 007 0o7 0x1f 0b1 1_000 1e3 1.0 .5 .inf .NaN 1:30 9223372036854775808
 		2030-01-01 30s 1h30m .5s -1s << = 'no' "1" "\/" "\ud83d" '' !!str *a &a a:b a?b https://a.test/#b ä`
 	for scalar := range strings.FieldsSeq(scalars) {

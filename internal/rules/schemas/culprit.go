@@ -32,10 +32,13 @@ func (p place) printable() any {
 	return p.value
 }
 
-// culprit returns the innermost place to blame for a rule that fails on self.
-func (p *program) culprit(self place, fieldPath string) place {
+// maxCulprits limits the items that one rule blames, because finding each takes several evaluations.
+const maxCulprits = 20
+
+// culprits returns the innermost places to blame for a rule that fails on self. There is at least one.
+func (p *program) culprits(self place, fieldPath string) []place {
 	if self.path == "" { // the API server allows no fieldPath into the metadata
-		return p.innermost(self)
+		return []place{p.innermost(self)}
 	}
 	names := strings.Split(fieldPath, ".")[1:]
 	at := self
@@ -43,29 +46,35 @@ func (p *program) culprit(self place, fieldPath string) place {
 		at = at.field(name)
 	}
 	if !p.iterates {
-		return at
+		return []place{at}
 	}
 	failsWith := func(entries any) bool { return p.evaluate(replaced(self.value, names, entries)) != types.True }
 	// The shortest beginning of the entries that breaks the rule ends with the culprit.
 	switch entries := at.value.(type) {
 	case []any:
-		i := sort.Search(len(entries), func(i int) bool { return failsWith(entries[:i+1]) })
-		if i < len(entries) {
-			return p.innermost(place{path: itemPath(at.path, i), value: entries[i]})
+		var found []place
+		rest := slices.Clone(entries)
+		for len(found) < maxCulprits && len(rest) > 0 && failsWith(rest) {
+			i := sort.Search(len(rest), func(i int) bool { return failsWith(rest[:i+1]) })
+			found = append(found, p.innermost(place{path: itemPath(at.path, len(found)+i), value: rest[i]}))
+			rest = slices.Delete(rest, i, i+1)
+		}
+		if len(found) > 0 {
+			return found
 		}
 	case map[string]any:
 		if len(names) > 0 { // an object, and no map
-			return at
+			return []place{at}
 		}
 		beginning := map[string]any{}
 		for _, key := range slices.Sorted(maps.Keys(entries)) {
 			beginning[key] = entries[key]
 			if failsWith(beginning) {
-				return place{path: childPath(at.path, key)} // the path shows the key
+				return []place{{path: childPath(at.path, key)}} // the path shows the key
 			}
 		}
 	}
-	return at
+	return []place{at}
 }
 
 // innermost descends from at through the fields that the rule reads.

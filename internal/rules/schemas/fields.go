@@ -98,13 +98,24 @@ func IsSecret(path string) bool {
 	return strings.HasPrefix(path, "spec.") && (isListed || strings.Contains(path, ".attributes.values."))
 }
 
-// userInURL matches the user and password of a URL, which may be malformed.
-var userInURL = regexp.MustCompile(`(?s)://.*@`)
+// These match the parts of a text that can be secret. A URL may be malformed.
+var (
+	userInURL  = regexp.MustCompile(`(?s)://.*@`)
+	queryInURL = regexp.MustCompile(`(?s)(://[^?]*\?).+`)
+	// valueInHeader matches a value that was written behind a header's name.
+	valueInHeader = regexp.MustCompile(`(?s)([:=]).+`)
+)
 
-// Quote returns the value of the field at path for a message. It hides a secret value, and the password in a URL.
+// Quote returns the value of the field at path for a message. It hides a secret value, and the password and query of a URL.
 func Quote(path string, value any) string {
 	if IsSecret(path) && value != "" {
 		return "the value"
 	}
-	return strconv.Quote(userInURL.ReplaceAllString(fmt.Sprint(value), "://xxxxx@"))
+	text := fmt.Sprint(value)
+	text = userInURL.ReplaceAllString(text, "://xxxxx@")
+	text = queryInURL.ReplaceAllString(text, "${1}xxxxx")
+	if isField(path, "headers.name") {
+		text = valueInHeader.ReplaceAllString(text, "${1}xxxxx")
+	}
+	return strconv.Quote(text)
 }

@@ -151,7 +151,7 @@ func (w *Watcher) startReader(s Source, r *reader) {
 
 func (w *Watcher) run(ctx context.Context, s Source, r *reader) {
 	every := cmp.Or(w.Every, readEvery)
-	pauses := backoff.ExponentialBackOff{InitialInterval: retry, Multiplier: 2, MaxInterval: every}
+	pauses := backoff.ExponentialBackOff{InitialInterval: min(retry, every), Multiplier: 2, MaxInterval: every}
 	for {
 		keys, err := w.read(ctx, s)
 		if ctx.Err() != nil {

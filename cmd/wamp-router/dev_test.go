@@ -86,7 +86,8 @@ spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if _, err := c.Register(t.Context(), "com.example.greet", func(context.Context, *client.Invocation) (any, error) { return nil, nil }); err == nil {
+	greet := func(context.Context, *client.Invocation) (any, error) { return nil, nil }
+	if _, err := c.Register(t.Context(), "com.example.greet", greet, client.Options{"invoke": "single"}); err == nil {
 		t.Error("Register succeeded although it conflicts with the declared policy, want an error")
 	}
 }

@@ -144,6 +144,9 @@ func checkServed(t *testing.T, docs *config.Documents, declared []v1alpha1.WampR
 		if len(want.Spec.Authenticators) == 0 {
 			want.Spec.Authenticators = nil
 		}
+		for i, a := range want.Spec.Authenticators {
+			want.Spec.Authenticators[i].Methods = slices.Compact(a.Methods) // the snapshot lists a repeated method once
+		}
 		for i := range want.Spec.Roles {
 			if role := &want.Spec.Roles[i]; role.Authorizer != nil && role.Authorizer.Realm == "shop" {
 				role.Authorizer = nil

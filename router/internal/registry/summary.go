@@ -104,18 +104,20 @@ func (d *Declaration) allowsCalleeOnEachSide() bool {
 
 // effectivePolicy returns the invocation policy of l under the given settings, which may be nil. The declared policy applies if
 // it overrides the callees' own, or if no callee has named one. Otherwise the oldest callee that has named one decides, so that
-// an edit under enforcement Require sends no call to a callee that has registered as a standby.
+// an edit under enforcement Require sends no call to a callee that has registered as a standby. If the declaration is
+// deleted and no callee has named a policy, the newest callee decides, since it was admitted under the latest one.
 func (l *CalleeList) effectivePolicy(declared *Declaration) Policy {
 	switch {
 	case declared != nil && declared.Override:
 		return declared.Invoke
 	case len(l.Entries) == 0:
 		return Single
-	case declared == nil:
-		return l.Entries[0].Invoke
 	}
 	if s := l.summary(); s.hasNamedPolicy {
 		return s.namedPolicy
+	}
+	if declared == nil {
+		return l.Entries[len(l.Entries)-1].Invoke
 	}
 	return declared.Invoke
 }

@@ -160,3 +160,25 @@ func TestCalleeWithAPolicyDelaysAnEditUntilItLeaves(t *testing.T) {
 		c.expectAnswers("a c")
 	})
 }
+
+// The oldest callee has registered before the declaration, and so as single.
+func TestPoolOutlivesItsDeclaration(t *testing.T) {
+	t.Parallel()
+	roundRobin := map[string]any{"invoke": "roundrobin"}
+	for name, options := range map[string]map[string]any{"named": roundRobin, "as declared": asDeclared} {
+		t.Run(name, func(t *testing.T) {
+			withWhoCluster(t, "", func(c whoCluster) {
+				c.add(0, "a", asDeclared)
+				c.declare(routertest.Procedure(whoURI, "invoke: roundrobin"))
+				c.add(1, "b", options)
+				c.declare("")
+				c.expectAnswers("a b")
+				c.add(2, "c", roundRobin)
+				c.expectAnswers("a b c")
+				c.Kill(2)
+				c.Start(2)
+				c.expectAnswers("a b")
+			})
+		})
+	}
+}

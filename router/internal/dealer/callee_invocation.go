@@ -17,7 +17,6 @@ type invocation struct {
 	progress     bool // the caller accepts progressive results
 	// notResendable is true if the call would not be sent to another callee if this callee were lost; see GiveUpCalls.
 	notResendable bool
-	duplicated    bool // the caller's router was asked to send the call to a second callee; see DuplicateCalls
 	timedOut      bool // the call has timed out, but the callee has not answered yet
 	// admittedAsNested is true for a call of the callee to itself that was admitted during a handover; see admitNested.
 	admittedAsNested bool

@@ -100,8 +100,8 @@ func (cl *calleeSide) selectInvocations(selected func(*invocation) bool) []wamp.
 	return ids
 }
 
-// DuplicateCalls asks the callers' routers to send the open idempotent calls of a frozen callee to a second callee, once for
-// each call. The invocations stay open. canDuplicate selects the registrations, and returns this callee's stamp.
+// DuplicateCalls asks the callers' routers to send the open idempotent calls of a frozen callee to a second callee. They
+// ignore the request for a call whose duplicate is open. The invocations stay open. canDuplicate selects the registrations, and returns this callee's stamp.
 func (cl *calleeSide) DuplicateCalls(canDuplicate func(registration wamp.ID) (stamp uint64, ok bool)) {
 	type request struct {
 		caller calls.Caller
@@ -109,11 +109,10 @@ func (cl *calleeSide) DuplicateCalls(canDuplicate func(registration wamp.ID) (st
 	}
 	var requests []request
 	cl.mu.Lock()
-	for _, id := range cl.selectInvocations(func(inv *invocation) bool { return !inv.notResendable && !inv.duplicated && inv.caller.Open() }) {
+	for _, id := range cl.selectInvocations(func(inv *invocation) bool { return !inv.notResendable && inv.caller.Open() }) {
 		inv := cl.invocations.Get(id)
 		stamp, ok := canDuplicate(inv.registration.id)
 		if ok {
-			inv.duplicated = true
 			requests = append(requests, request{inv.caller, stamp})
 		}
 	}

@@ -2,6 +2,8 @@ package dealer
 
 import (
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
@@ -11,6 +13,9 @@ import (
 // A frozen callee may only be computing. So its idempotent calls stay open, and a duplicate of each goes to a callee that
 // answers pings. The first result, progressive result or error of either callee wins, and the other callee is interrupted. If
 // one of the two deliveries is lost, the call waits for the other. Only if both are lost does the call count as lost.
+//
+// The frozen callee's router repeats its request while the callee is frozen and another one answers pings. So a duplicate that
+// has ended without an answer is followed by another, within maxAttempts.
 
 // duplicate is the second delivery of a call. It implements calls.Caller, so the cluster routes it like a call of its own.
 type duplicate struct {
@@ -19,7 +24,9 @@ type duplicate struct {
 	original     *callTracker
 	// answer passes an answer to the original call.
 	answer func(*calls.Answer)
-	realm  Realm
+	dealer *Dealer
+	// failed is true once the delivery has ended without a callee's answer, so that another duplicate may follow.
+	failed atomic.Bool
 
 	// mu guards these fields, and the change of tracker.ended.
 	mu           sync.Mutex
@@ -33,13 +40,13 @@ func (c *call) Duplicate(frozen uint64) { c.sendDuplicate(c.client.dealer, c, c.
 // Duplicate sends the call to a second callee. It implements calls.Caller.
 func (c *internalCall) Duplicate(frozen uint64) { c.sendDuplicate(c.dealer, c, c.finish, frozen) }
 
-// sendDuplicate sends the copy of the call original to another callee than the frozen one, unless the call has no copy or
-// may not be delivered again.
+// sendDuplicate sends the copy of the call original to another callee than the frozen one, unless the call has a
+// duplicate already, has no copy or may not be delivered again.
 func (c *callTracker) sendDuplicate(d *Dealer, original calls.Caller, answer func(*calls.Answer), frozen uint64) {
 	d.resending.Lock()
 	defer d.resending.Unlock()
 	previous := c.duplicate.Load()
-	if previous != nil && previous.Open() {
+	if previous != nil && !previous.failed.Load() {
 		return
 	}
 	s := c.copy.Swap(nil)
@@ -47,10 +54,10 @@ func (c *callTracker) sendDuplicate(d *Dealer, original calls.Caller, answer fun
 		return
 	}
 	defer c.storeCopy(s)
-	if !c.deliverable() || s.calleesLost+1 >= s.maxAttempts() {
+	if !c.deliverable() || s.calleesLost+1 >= s.maxAttempts() || time.Now().Before(s.duplicateAfter) {
 		return
 	}
-	dup := &duplicate{Caller: original, original: c, answer: answer, realm: d.realm}
+	dup := &duplicate{Caller: original, original: c, answer: answer, dealer: d}
 	c.duplicate.Store(dup)
 	s.calleesLost++ // the loss of one of the two deliveries is counted in advance
 	d.counts.resent.Add(1)
@@ -97,7 +104,7 @@ func (d *duplicate) interrupt(reason string) {
 func (d *duplicate) interruptLocked(reason string) {
 	if !d.tracker.ended.Swap(true) {
 		// Use a new goroutine, since an answer must not call the cluster.
-		go d.tracker.interrupt(d.realm, &calls.Interruption{Caller: d, Mode: calls.KillNoWait, Reason: reason})
+		go d.tracker.interrupt(d.dealer.realm, &calls.Interruption{Caller: d, Mode: calls.KillNoWait, Reason: reason})
 	}
 }
 
@@ -111,11 +118,14 @@ func (d *duplicate) Answer(a *calls.Answer) {
 	d.tracker.ended.Store(!a.Progress)
 	answered := isCalleeAnswer(a)
 	if answered && !d.won && !d.originalLost {
-		go d.original.interruptDelivery(d.realm, &calls.Interruption{Caller: d.Caller, Mode: calls.KillNoWait, Reason: wamp.ErrCanceled})
+		go d.original.interruptDelivery(d.dealer.realm, &calls.Interruption{Caller: d.Caller, Mode: calls.KillNoWait, Reason: wamp.ErrCanceled})
 	}
 	d.won = d.won || answered
 	isLast := d.won || d.originalLost
 	d.mu.Unlock()
+	if !answered {
+		d.recordFailure(a, isLast)
+	}
 	switch {
 	case !isLast:
 	case answered || a.Lost:
@@ -123,6 +133,32 @@ func (d *duplicate) Answer(a *calls.Answer) {
 	default: // no callee has taken the duplicate, so the loss of the first delivery counts
 		d.answer(lostCallee())
 	}
+}
+
+// recordFailure updates the call's copy after the second delivery has ended with the router's error a. isLast is true if no
+// other delivery is open.
+func (d *duplicate) recordFailure(a *calls.Answer, isLast bool) {
+	d.dealer.resending.Lock()
+	defer d.dealer.resending.Unlock()
+	d.failed.Store(true)
+	s := d.original.copy.Swap(nil)
+	if s == nil {
+		return
+	}
+	switch {
+	case !a.Lost: // no callee has taken the duplicate, so it is no attempt
+		s.calleesLost--
+	case !isLast: // otherwise the resend counts the crash
+		why := takeDisconnectCause(a)
+		delay, again := s.countSuspectedCrash(why)
+		if !again {
+			s.memory.release()
+			d.dealer.reportPoisonCall(s, why)
+			return
+		}
+		s.duplicateAfter = time.Now().Add(delay)
+	}
+	d.original.storeCopy(s)
 }
 
 // Open reports whether an answer to the second delivery is still wanted. It implements calls.Caller.

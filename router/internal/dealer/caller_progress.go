@@ -20,8 +20,8 @@ func (c *call) progress(a *calls.Answer) {
 		c.abort(refusal.URI, func() { c.client.session.Refuse(wamp.Call, c.request, refusal.URI, refusal.Message) })
 		return
 	}
-	c.dropCopy() // a call is not resent once its caller has a part of the result
 	if !c.extras.streamed.Swap(true) {
+		c.forbidResend() // the caller has a part of the result
 		c.client.session.AllowPauses()
 	}
 	if c.extras.timer != nil {

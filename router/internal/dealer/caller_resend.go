@@ -28,6 +28,10 @@ type callCopy struct {
 	suspectedCrashes int
 	// outageSince is when the call was first lost in the outage of an HTTP service, or zero. See caller_outage.go.
 	outageSince time.Time
+	// duplicateAfter is the earliest time for another duplicate, after one that may have crashed its callee.
+	duplicateAfter time.Time
+	// resent is true once the cluster has got the copy.
+	resent bool
 }
 
 // callCopies recycles copies that were never resent. A resent copy is not recycled, since the cluster then owns it.
@@ -85,12 +89,21 @@ func (c *callTracker) dropCopy() {
 		return
 	}
 	s.memory.release()
-	if s.calleesLost == 0 && cap(s.bytes) <= maxRecycled {
+	if !s.resent && cap(s.bytes) <= maxRecycled {
 		uri := s.call.URI // keep the string: the next call probably has the same URI
 		s.call = calls.Call{}
 		s.call.URI = uri
 		callCopies.Put(s)
 	}
+}
+
+// forbidResend drops the copy of a call that goes on, even if a duplicate is just using that copy.
+func (c *call) forbidResend() {
+	if c.duplicate.Load() != nil {
+		c.client.dealer.resending.Lock()
+		defer c.client.dealer.resending.Unlock()
+	}
+	c.dropCopy()
 }
 
 // resend sends a call that was lost with its callee to another callee. It returns false if the call has no copy, was
@@ -133,6 +146,7 @@ func (c *callCopy) maxAttempts() int { return cmp.Or(c.settings.MaxAttempts, def
 
 // nextAttempt returns the call for its next delivery.
 func (c *callCopy) nextAttempt() calls.Call {
+	c.resent = true
 	call := c.call
 	call.Lost = c.calleesLost
 	call.Must = true

@@ -246,3 +246,64 @@ func TestCallStaysWithItsFrozenCalleeUnlessItMayBeDuplicated(t *testing.T) {
 		withFields(t, "invoke: roundrobin, idempotent: true, "+fields, func(t *testing.T, c *routertest.Cluster) { test(t, c, "roundrobin") })
 	}
 }
+
+func TestDuplicateThatEndsWithoutAnAnswerGoesToTheNextCallee(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*race){
+		"lost": func(r *race) { r.second.Kill() },
+		"declined": func(r *race) {
+			// A delivery that is declined is no attempt, however often that happens.
+			for range 20 {
+				r.second.Fail(r.duplicate, wamp.ErrUnavailable)
+				time.Sleep(time.Second)
+				if len(r.second.held) > 0 {
+					r.duplicate = <-r.second.held
+				}
+			}
+			r.second.Kill()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRaces(t, ", failover: {maxAttempts: 3}", func(t *testing.T, c *routertest.Cluster, r *race) {
+				end(r)
+				third := startHosted(t, c, 2, "third", "roundrobin")
+				time.Sleep(time.Second)
+				if len(third.held) != 1 {
+					t.Fatalf("the third callee has got %d calls, want 1", len(third.held))
+				}
+				third.Yield(<-third.held, "third")
+				wantAnswerOf(t, r.caller, r.reply, "third")
+				r.wantInterrupts(t, 1, 0)
+			})
+		})
+	}
+}
+
+func TestDuplicatesThatCrashTheirCalleesAreLimited(t *testing.T) {
+	t.Parallel()
+	for fields, want := range map[string]int{"": 3, ", failover: {maxAttempts: 2}": 1, ", failover: {maxAttempts: 5}": 4} {
+		withFields(t, "invoke: roundrobin, idempotent: true"+fields, func(t *testing.T, c *routertest.Cluster) {
+			frozen := startHosted(t, c, 0, "frozen", "roundrobin")
+			reply := c.Join(2).StartCall(suite.URI, holdCall)
+			original := wamptest.Receive(t, frozen.held)
+			frozen.freeze()
+			crashes := 0
+			worker := startHosted(t, c, 1, "worker", "roundrobin")
+			for range 300 {
+				time.Sleep(100 * time.Millisecond)
+				if len(worker.held) > 0 {
+					crashes++
+					worker.Kill()
+					worker = startHosted(t, c, 1, "worker", "roundrobin")
+				}
+			}
+			if crashes != want {
+				t.Errorf("the call has crashed %d callees, want %d", crashes, want)
+			}
+			frozen.thaw()
+			frozen.Yield(original, "frozen")
+			time.Sleep(100 * time.Millisecond)
+			wantOutcomeNow(t, reply, "frozen")
+		})
+	}
+}

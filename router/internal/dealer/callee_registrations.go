@@ -148,7 +148,7 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 		refuse(wamp.ErrUnavailable, err.Error())
 		return
 	}
-	s.BeginChange()
+	s.BeginRegister(reg.Match, reg.URI)
 	if options.force {
 		cl.forceRegister(id, request, &reg, &options)
 		return
@@ -167,6 +167,11 @@ func (cl *calleeSide) requestRegistration(id, request wamp.ID, reg *cluster.Regi
 		}
 		cl.finishRegister(cl.dealer.realm.AnswerVia(), id, request, reg, options, err)
 	})
+}
+
+// NoteRegisterBlocked lets the session's other requests overtake a REGISTER. It implements control.Callee.
+func (cl *calleeSide) NoteRegisterBlocked(match wamp.Match, uri string) {
+	cl.session.SetRegisterAside(match, uri)
 }
 
 // requestedPolicy returns the invocation policy that a REGISTER asks for. The callee's router looks up the declared one, so that
@@ -238,7 +243,7 @@ func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 
 // finishRegister answers a REGISTER, and revokes the registration if its permission was removed meanwhile.
 func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
-	defer cl.session.EndChange()
+	defer cl.session.EndRegister(reg.Match, reg.URI)
 	forbidden := cl.answerRegister(via, id, request, options, err)
 	if isUndecided(err) {
 		cl.dealer.undecided.Store(cl.session.ID, nil)

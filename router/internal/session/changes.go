@@ -93,17 +93,26 @@ func (s *Session) beginRoutingChangeWait() *routingChangeWait {
 // routingChangesInEffect reports whether m can be handled without waiting for the session's pending registrations and
 // subscriptions. After a false result, Wake is called when the wait ends.
 func (s *Session) routingChangesInEffect(m *wamp.Message) bool {
-	return s.routingChanges.open.Load() == 0 || m.Type != wamp.Call && m.Type != wamp.Publish || s.beginRoutingChangeWait() == nil
+	inEffect := s.routingChanges.open.Load() == 0 || m.Type != wamp.Call && m.Type != wamp.Publish || s.beginRoutingChangeWait() == nil
+	return inEffect && !s.awaitsOwnRegister(m)
 }
 
 // AwaitChanges waits up to a second until the client's pending registrations and subscriptions are in effect. For CALL and
 // PUBLISH, the session has already waited before it calls Handler.Handle.
 func (s *Session) AwaitChanges() {
-	if w := s.beginRoutingChangeWait(); w != nil {
+	for {
+		w := s.beginRoutingChangeWait()
+		if w == nil {
+			w = s.beginRegisterWait(func(procedure) bool { return true })
+		}
+		if w == nil {
+			return
+		}
 		s.conn.Via().BeforeWait()
 		select {
 		case <-w.done:
 		case <-s.ctx.Done():
+			return
 		}
 	}
 }

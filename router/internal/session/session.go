@@ -73,13 +73,14 @@ type Session struct {
 	// options holds the options of the client's request.
 	Authorize func(by *auth.Authorizer, action auth.Action, match wamp.Match, uri string, options wamp.Dict) auth.Action
 
-	cfg             Config
-	conn            Conn
-	ctx             context.Context
-	protocol        Protocol
-	routingChanges  pendingRoutingChanges
-	waitingRequests atomic.Int32 // requests that were read and wait to be handled
-	authorizerCalls atomic.Int32 // open calls of authorizers
+	cfg              Config
+	conn             Conn
+	ctx              context.Context
+	protocol         Protocol
+	routingChanges   pendingRoutingChanges
+	pendingRegisters pendingRegisters
+	waitingRequests  atomic.Int32 // requests that were read and wait to be handled
+	authorizerCalls  atomic.Int32 // open calls of authorizers
 	// wakeReader wakes the connection's reader while it has stopped reading to wait for queued requests (processInboxUntil). Otherwise
 	// it is nil.
 	wakeReader atomic.Pointer[chan struct{}]

@@ -44,6 +44,10 @@ func (r *blockedRegistrations) add(a *pendingRegistration, olderSession wamp.ID)
 	q.registrations = append(q.registrations, a)
 	a.awaitsOlderSession = true
 	r.requests += 1 + len(a.dependents)
+	a.callee.NoteRegisterBlocked(a.key.Match, a.key.URI)
+	for _, dependent := range a.dependents {
+		a.callee.NoteRegisterBlocked(dependent.key.Match, dependent.key.URI)
+	}
 }
 
 // release marks the registration request a as no longer waiting for an older session, and subtracts it from r.requests.

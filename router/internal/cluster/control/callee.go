@@ -6,6 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/liveness"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Callee is a local session that registers procedures.
@@ -22,6 +23,9 @@ type Callee interface {
 	ProbeHost(reachable func()) bool
 	// NoteRival reports that another callee has registered one of the callee's procedures. It does not block.
 	NoteRival()
+	// NoteRegisterBlocked reports that the session's REGISTER of a procedure waits for the verdict on another session. It does
+	// not block.
+	NoteRegisterBlocked(match wamp.Match, uri string)
 	// Drop ends the connection of a silent callee.
 	Drop(why string)
 	// SetLivenessDoubt sets the consequence if the callee leaves its current ping unanswered. It does not block.

@@ -37,6 +37,7 @@ type pendingRegistration struct {
 // dependentRequest is a REGISTER that waits until an earlier registration request of the same session is approved or
 // refused.
 type dependentRequest struct {
+	key    registry.RecordKey
 	done   func(wamp.ID, error)
 	resume func()
 }
@@ -98,7 +99,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		return
 	}
 	if a := m.pendingRegistrationsByKey[k]; a != nil {
-		m.addDependent(a, done, func() { m.Register(k, invoke, flags, c, done) })
+		m.addDependent(a, k, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
 	m.flushDelayedRecords() // send the session's record first: the router that approves the REGISTER must know it
@@ -339,12 +340,13 @@ func (m *Machine) failRegisterRequest(a *pendingRegistration, err *registry.Erro
 	m.resumeDependents(a)
 }
 
-// addDependent makes a REGISTER wait for the earlier request a. resume is called when a is answered.
-func (m *Machine) addDependent(a *pendingRegistration, done func(wamp.ID, error), resume func()) {
-	a.dependents = append(a.dependents, dependentRequest{done: done, resume: resume})
+// addDependent makes the REGISTER k wait for the earlier request a. resume is called when a is answered.
+func (m *Machine) addDependent(a *pendingRegistration, k registry.RecordKey, done func(wamp.ID, error), resume func()) {
+	a.dependents = append(a.dependents, dependentRequest{key: k, done: done, resume: resume})
 	m.dependentRequestCount++
 	if a.awaitsOlderSession {
 		m.blockedRegistrations.requests++
+		a.callee.NoteRegisterBlocked(k.Match, k.URI)
 	}
 }
 

@@ -116,7 +116,7 @@ func (f *Failover) registerInSingleService(r *serviceRegistration) {
 		f.continueServiceRegistration(r)
 		return
 	}
-	f.m.addDependent(a, r.done, func() {
+	f.m.addDependent(a, r.key, r.done, func() {
 		refusal := a.refusal
 		if refusal != nil && refusal.URI != wamp.ErrProcedureAlreadyExists && refusal.URI != wamp.ErrInvocationPolicyMismatch {
 			f.m.Out.Callbacks = append(f.m.Out.Callbacks, func() { r.done(0, refusal) })

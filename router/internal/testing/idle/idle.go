@@ -43,6 +43,7 @@ func (Callee) Quiescing() bool                          { return false }
 func (Callee) Forcing() bool                            { return false }
 func (Callee) Probe(func()) bool                        { return false }
 func (Callee) ProbeHost(func()) bool                    { return false }
+func (Callee) NoteRegisterBlocked(wamp.Match, string)   {}
 func (Callee) NoteRival()                               {}
 func (Callee) Drop(string)                              {}
 func (Callee) SetLivenessDoubt(liveness.SuspicionLevel) {}

@@ -36,7 +36,8 @@ func (c livenessConn) Queued() bool           { return c.p.out.queued.Load() > 0
 func (c livenessConn) Reading() bool          { return c.p.readSince.Load() != 0 }
 func (c livenessConn) CanPing() bool          { return c.p.kind != LongPoll && !c.p.noPings.Load() }
 
-func (c livenessConn) Attach(w *liveness.Watch) { c.p.watch.Store(w) }
+// Attach wakes the previous Watch, so that the Monitor releases it at the next check.
+func (c livenessConn) Attach(w *liveness.Watch) { c.p.watch.Swap(w).Wake() }
 
 func (c livenessConn) TCPState() (socket.TCPState, bool) { return socket.ReadTCPState(rawConn(c.p.nc)) }
 

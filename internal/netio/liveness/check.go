@@ -81,10 +81,7 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 		c.setKeepAliveInterval(0) // restore the default keep-alive, since the connection may get another session
 		return false
 	}
-	c.sinceInput += elapsed
-	c.sinceSample += elapsed
-	c.limitsAge += elapsed
-	c.rivalAge += elapsed
+	c.advanceClocks(elapsed)
 	input := c.hasNewInput.Swap(false)
 	if input {
 		c.sinceInput = 0
@@ -137,6 +134,29 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 	// Whether a call can be resent is not known until a check finds no new output.
 	c.nothingUnanswered = watched && !urgent && !c.ackTracker.waiting && (!pending || !c.hasCall)
 	return pending || urgent || watched || c.ackTracker.unreachable || c.keepAliveInterval != 0 || !c.state.CompareAndSwap(watchChecked, watchIdle)
+}
+
+// skipCheck only lets the time pass for a quiet callee whose next ping is not due, and reports whether that is enough. It does
+// not touch the connection, whose memory is rarely cached in a large pool.
+func (c *calleeChecker) skipCheck(now time.Time) bool {
+	if c.pinged || c.quietTime == 0 || c.keepAliveInterval != 0 || c.limits.endSession() || c.hasNewInput.Load() {
+		return false
+	}
+	elapsed := min(now.Sub(c.lastRunAt), maxElapsed)
+	if c.sinceSample+elapsed >= rivalCheckInterval || !c.needsNoSample(elapsed) {
+		return false
+	}
+	c.lastRunAt = now
+	c.advanceClocks(elapsed)
+	c.quietTime += elapsed
+	return true
+}
+
+func (c *calleeChecker) advanceClocks(elapsed time.Duration) {
+	c.sinceInput += elapsed
+	c.sinceSample += elapsed
+	c.limitsAge += elapsed
+	c.rivalAge += elapsed
 }
 
 func (c *calleeChecker) setUnreachable(unreachable bool) {

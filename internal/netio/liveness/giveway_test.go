@@ -10,12 +10,17 @@ import (
 // rivalPeer is a peer that counts its pings, and records when it first gave way.
 type rivalPeer struct {
 	peer
-	pings              atomic.Int64
+	pings, visits      atomic.Int64
 	rivalLeft          atomic.Bool
 	silentAt, frozenAt time.Duration
 }
 
 func (p *rivalPeer) HasRival() bool { return !p.rivalLeft.Load() }
+
+func (p *rivalPeer) Reading() bool {
+	p.visits.Add(1)
+	return p.peer.Reading()
+}
 
 func (p *rivalPeer) Ping() {
 	p.pings.Add(1)
@@ -112,6 +117,20 @@ func TestPingsEndWhenTheRivalHasLeft(t *testing.T) {
 		time.Sleep(time.Minute)
 		if after := p.pings.Load(); before == 0 || after != before {
 			t.Errorf("%d pings with a rival and %d more without, want some and none", before, after-before)
+		}
+	})
+}
+
+func TestIdleWorkerIsLeftAloneUntilItsPingIsDue(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const seconds = 30
+		var worker rivalPeer
+		worker.join(startMonitor(t))
+		time.Sleep(seconds * time.Second)
+		pings, visits := worker.pings.Load(), worker.visits.Load()
+		if pings < seconds*2/3 || visits > 4*pings {
+			t.Errorf("in %d s the worker got %d pings and %d checks, want about one ping a second and at most 4 checks for each", seconds, pings, visits)
 		}
 	})
 }

@@ -76,8 +76,9 @@ func (m *Monitor) runChecks(ctx context.Context) {
 			m.idlePingAfter = max(rivalPingAfter, time.Duration(len(checks))*time.Second/maxIdlePingRate)
 		}
 		next := interval
+		began := time.Now()
 		checks = slices.DeleteFunc(checks, func(c *calleeChecker) bool {
-			if !all && c.timeUntilLimit() == 0 {
+			if all && c.skipCheck(began) || !all && c.timeUntilLimit() == 0 {
 				return false
 			}
 			now := time.Now()

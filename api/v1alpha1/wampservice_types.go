@@ -37,8 +37,8 @@ type WampServiceSpec struct {
 	// +optional
 	// +kubebuilder:default=first
 	Invoke InvocationPolicy `json:"invoke,omitempty"`
-	// enforcement specifies what happens to a REGISTER that asks for another policy, or for none: Override applies
-	// the declared one, Require refuses it.
+	// enforcement specifies what happens to a REGISTER that asks for another policy: Override applies the declared
+	// one, Require refuses it.
 	// +optional
 	// +kubebuilder:default=Override
 	Enforcement EnforcementPolicy `json:"enforcement,omitempty"`

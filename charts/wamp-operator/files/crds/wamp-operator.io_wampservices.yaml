@@ -135,8 +135,8 @@ spec:
               enforcement:
                 default: Override
                 description: |-
-                  enforcement specifies what happens to a REGISTER that asks for another policy, or for none: Override applies
-                  the declared one, Require refuses it.
+                  enforcement specifies what happens to a REGISTER that asks for another policy: Override applies the declared
+                  one, Require refuses it.
                 enum:
                 - Require
                 - Override

@@ -71,7 +71,7 @@ func run(out io.Writer, cfg config) error {
 			if err != nil {
 				return fmt.Errorf("%s, %v: %w", p.name, d, err)
 			}
-			row.WriteString(fmt.Sprintf(" %.1f ms (%.2f) |", 1000*own.Seconds(), own.Seconds()/best.Seconds()))
+			fmt.Fprintf(&row, " %.1f ms (%.2f) |", 1000*own.Seconds(), own.Seconds()/best.Seconds())
 		}
 		fmt.Fprintln(out, row.String())
 	}

@@ -111,7 +111,7 @@ func behindHAProxy(ctx context.Context, dir string, p *pool) error {
 	for i := range p.workers {
 		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { p.workers[i].work(ctx) }))
 		p.onStop(server.Close)
-		servers.WriteString(fmt.Sprintf("  server worker%d %s maxconn 1\n", i, server.Listener.Addr()))
+		fmt.Fprintf(&servers, "  server worker%d %s maxconn 1\n", i, server.Listener.Addr())
 	}
 	ports, err := process.FreePorts(1)
 	if err != nil {

@@ -152,7 +152,7 @@ func (q *Queue) checkBlocked() error {
 	if limited != q.atLimitCount {
 		return fmt.Errorf("%d callees are blocked with the reason Limit, but the queue's counter says %d", limited, q.atLimitCount)
 	}
-	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availabilityHash {
+	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availabilityHash || q.m.table.Silent.Load() != q.silent {
 		return nil // the callees' state is outdated until the next Machine.Step
 	}
 	for _, l := range q.awaitingAnyCallee {

@@ -170,7 +170,10 @@ func (w *simCluster) wasRedirected(inv *simInvocation, later *simCall) bool {
 			return back.Callee != 0 && !back.at.Before(later.begun)
 		case waiting.Busy: // the call waits for that callee while later calls go to other callees
 			gaveUp := w.net.now.Sub(call.begun) >= waiting.OrderWait*98/100
-			return gaveUp || call.procedure.concurrency > 0 || w.calleesChanged(call.procedure.uri, call.begun)
+			fellSilent := slices.ContainsFunc(w.of[call.procedure.uri], func(c *simCallee) bool {
+				return c.stamp == back.Callee && c.silentBetween(call.begun, w.net.now)
+			})
+			return gaveUp || fellSilent || call.procedure.concurrency > 0 || w.calleesChanged(call.procedure.uri, call.begun)
 		}
 		return false
 	})

@@ -3,6 +3,7 @@ package chart
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"os"
@@ -336,7 +337,12 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := &release{serve(t), t}
-	for _, name := range []string{releaseNamespace, "upgrade-kept", "upgrade-ending"} {
+	// The API server outlives the test and never removes a namespace, so each run has its own.
+	suffix := strings.ToLower(rand.Text())
+	kept := "kept-" + suffix
+	ending := "ending-" + suffix
+	back := "back-" + suffix
+	for _, name := range []string{releaseNamespace, kept, ending} {
 		r.namespace(t, name)
 	}
 	roles := func(namespace string) int {
@@ -348,9 +354,9 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 		return len(list.Items)
 	}
 	watch := func(command, more string) error {
-		return r.helm(command, "wamp-some", ".", "--set", "watchNamespaces={upgrade-kept,upgrade-ending"+more+"}", "--set", "crds.install=false", "--timeout", "180s")
+		return r.helm(command, "wamp-some", ".", "--set", "watchNamespaces={"+kept+","+ending+more+"}", "--set", "crds.install=false", "--timeout", "180s")
 	}
-	if err := watch("install", ",upgrade-back"); err == nil {
+	if err := watch("install", ","+back); err == nil {
 		t.Error("the first install succeeds although a namespace does not exist")
 	}
 	_ = r.helm("uninstall", "wamp-some")
@@ -359,23 +365,23 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 	}
 	defer func() { r.mustHelm("uninstall", "wamp-some") }()
 	// Without a namespace controller, the namespace stays Terminating and accepts no new objects.
-	if err := r.admin.Delete(t.Context(), &corev1.Namespace{Name: "upgrade-ending"}); err != nil {
+	if err := r.admin.Delete(t.Context(), &corev1.Namespace{Name: ending}); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.admin.DeleteAllOf(t.Context(), &rbacv1.Role{}, client.InNamespace("upgrade-ending")); err != nil {
+	if err := r.admin.DeleteAllOf(t.Context(), &rbacv1.Role{}, client.InNamespace(ending)); err != nil {
 		t.Fatal(err)
 	}
-	if err := watch("upgrade", ",upgrade-back"); err != nil {
+	if err := watch("upgrade", ","+back); err != nil {
 		t.Fatal(err)
 	}
-	if roles("upgrade-kept") != 1 {
+	if roles(kept) != 1 {
 		t.Error("the operator lost its Role in the namespace that still exists")
 	}
-	r.namespace(t, "upgrade-back")
-	if err := watch("upgrade", ",upgrade-back"); err != nil {
+	r.namespace(t, back)
+	if err := watch("upgrade", ","+back); err != nil {
 		t.Fatal(err)
 	}
-	if roles("upgrade-back") != 1 {
+	if roles(back) != 1 {
 		t.Error("the operator has no Role in the recreated namespace")
 	}
 }

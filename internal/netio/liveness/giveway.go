@@ -20,7 +20,7 @@ const (
 	rivalCheckInterval = 5 * time.Second
 )
 
-// Silence says how far a callee has to give way to other callees. It is zero for a callee that answers.
+// Silence is the degree to which a callee has to give way to other callees. It is zero for a callee that answers.
 type Silence struct {
 	// Silent is true if the callee has a rival, and has left a ping unanswered for SkipAfter.
 	Silent bool

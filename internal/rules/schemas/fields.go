@@ -29,7 +29,7 @@ func lookUp[T any](table map[string]T, path string) (entry T) {
 	return entry
 }
 
-// advice says in words what a field must be, for the markers that have no message: Pattern, MinLength, MinItems and required.
+// advice describes in words what a field must be, for the markers that have no message: Pattern, MinLength, MinItems and required.
 // Each field with a Pattern needs an entry.
 var advice = map[string]string{
 	"anonymous.role":          "must be a name that roles lists",

@@ -56,8 +56,6 @@ type Rule struct {
 	// Hurries is true if a procedure whose long calls keep arriving is paused early. Other handovers first wait for twice
 	// failover.finishWithin for a moment without long calls.
 	Hurries bool
-	// KeepsStreams is true if the streams that the handover has stopped waiting for stay open.
-	KeepsStreams bool
 	// FollowsPolicy is true if the invocation policy makes the same change without an election. For a procedure without
 	// failover, the handover then waits for no call.
 	FollowsPolicy bool
@@ -74,7 +72,7 @@ var rules = [reasonCount]Rule{
 	MoreComplete:   {Urgency: 6, Waits: LongCalls},
 	Newer:          {Urgency: 5, Waits: LongCalls, NeedsAllProcedures: true, FollowsPolicy: true},
 	Ineligible:     {Urgency: 4, Waits: LongCalls},
-	SupersededTerm: {Urgency: 3, Waits: LongCalls, Reelects: true, Hurries: true, KeepsStreams: true},
+	SupersededTerm: {Urgency: 3, Waits: LongCalls, Reelects: true, Hurries: true},
 	FailoverEdited: {Urgency: 2, Waits: LongCalls, Reelects: true},
 	Preferred:      {Urgency: 1, Waits: LongCalls, NeedsAllProcedures: true, Patient: true},
 }

@@ -45,6 +45,8 @@ type invocation struct {
 	handoverPolicy callsettings.HandoverPolicy
 	// countedAsInterrupted is true if the statistics already count the call as interrupted, so its late answer must not be counted.
 	countedAsInterrupted bool
+	// giveUps counts the handovers that have stopped waiting for this stream. Only the deadline of the latest one applies.
+	giveUps uint8
 	// since is when the INVOCATION was sent.
 	since backlog.Moment
 	span  *tracing.Span // nil if the call is not traced

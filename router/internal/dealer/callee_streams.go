@@ -42,14 +42,48 @@ func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
 
 const streamOutlastedHandoverText = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
 
-// GiveUpStream records in the call log that a stream has delayed a handover, and ends the stream after the given delay. It
-// implements election.Callee, and may be called from any goroutine.
-func (cl *calleeSide) GiveUpStream(call longcalls.Call, after time.Duration) {
-	cl.NoteDelay(call)
-	end := func() { cl.EndStreams([]wamp.ID{call.ID}, streamOutlastedHandoverText) }
+// GiveUpStream records in the call log that a stream has delayed a handover, and ends the stream after the given delay. If
+// reelects is true, it does both only if the session is a standby by then. It implements election.Callee, and may be called
+// from any goroutine.
+func (cl *calleeSide) GiveUpStream(call longcalls.Call, after time.Duration, reelects bool) {
+	if !reelects {
+		cl.NoteDelay(call)
+	}
 	if after <= 0 {
-		end()
+		cl.EndStreams([]wamp.ID{call.ID}, streamOutlastedHandoverText)
 		return
 	}
-	time.AfterFunc(after, end)
+	number := cl.numberGiveUp(call.ID)
+	time.AfterFunc(after, func() {
+		if !cl.isLatestGiveUp(call.ID, number) {
+			return
+		}
+		if reelects {
+			if cl.activityIn(cl.dealer.realm.ElectionOf(call.Match, call.URI)) != standby {
+				return
+			}
+			cl.NoteDelay(call)
+		}
+		cl.EndStreams([]wamp.ID{call.ID}, streamOutlastedHandoverText)
+	})
+}
+
+// numberGiveUp counts a further deadline of an invocation, and returns its number.
+func (cl *calleeSide) numberGiveUp(id wamp.ID) uint8 {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	inv := cl.invocations.Get(id)
+	if inv == nil {
+		return 0
+	}
+	inv.giveUps++
+	return inv.giveUps
+}
+
+// isLatestGiveUp reports whether an invocation is open, and no deadline has replaced the one with the given number.
+func (cl *calleeSide) isLatestGiveUp(id wamp.ID, number uint8) bool {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	inv := cl.invocations.Get(id)
+	return inv != nil && inv.giveUps == number
 }

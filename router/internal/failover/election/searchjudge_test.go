@@ -88,12 +88,10 @@ func (w *clusterState) judgeCall(index, procedure int, term uint64) {
 	}
 }
 
-// judgeStreams checks that a planned handover has ended the streams of the other instance when an instance gets a call. Only
-// with exclusive does that include the endless stream.
+// judgeStreams checks that a planned handover has ended the other instance's stream with duringHandover: End when an instance
+// gets a call.
 func (w *clusterState) judgeStreams(index, other, procedure int) {
-	streams := w.instances[other].streams
-	remains := streams[streamWithEnd] || (streams[endlessStream] && w.shared.scenario.majority)
-	if remains && other != index && procedure == 1 && !w.disturbed {
+	if w.instances[other].streams[streamWithEnd] && other != index && procedure == 1 && !w.disturbed {
 		w.fail("%c gets a call of %s, while a stream of %c is open", 'A'+index, procedures[procedure].URI, 'A'+other)
 	}
 }

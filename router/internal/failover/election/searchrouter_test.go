@@ -505,7 +505,7 @@ func (c callee) EndStreams(streams []wamp.ID, _ string) {
 
 // GiveUpStream implements Callee. The search has no timer for a stream that may run on for a while, so it
 // leaves that stream open.
-func (c callee) GiveUpStream(call longcalls.Call, after time.Duration) {
+func (c callee) GiveUpStream(call longcalls.Call, after time.Duration, _ bool) {
 	if after <= 0 {
 		c.EndStreams([]wamp.ID{call.ID}, "")
 	}

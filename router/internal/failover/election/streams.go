@@ -11,10 +11,9 @@ import (
 // longcalls.EndlessStreamFactor times the handover's timeout, and so is considered endless. Once one stream has exceeded
 // that timeout, the handover also stops waiting for all streams of the same procedure. These continue at the replaced
 // instance until they are considered endless, so that long work such as an import can finish. A stream that is already
-// considered endless may still be about to finish, so it continues until the handover has been due for finishWithin. With
-// failover.exclusive, an instance must not work at the same time as its successor, so its streams end with its term. A
-// failback waits for all streams, and an instance that is leaving ends its streams itself. The new term after a split ends
-// no stream, since the same instance stays active and nobody has ordered a change.
+// considered endless may still be about to finish, so it continues until the handover has been due for finishWithin. A
+// failback waits for all streams, and an instance that is leaving ends its streams itself. An instance that is elected again
+// keeps its streams, unless it loses that election.
 
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
@@ -57,17 +56,17 @@ func (m *Machine) endCalls(c *candidate, next handoverPlan) {
 	endless := longcalls.EndlessStreams(work.Long, endlessAge)
 	givenUp := c.streamsNotAwaited(m.now, work.Long)
 	for _, call := range work.Long {
-		if !givenUp[call.ID] || next.KeepsStreams {
+		if !givenUp[call.ID] {
 			continue
 		}
 		left := c.streamLimit() - m.now.Sub(c.longCallWait.since)
-		switch {
-		case c.list.Exclusive:
-			left = 0
-		case !endless[call.ID]:
+		if !endless[call.ID] {
 			left = max(left, endlessAge-call.Age)
 		}
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.GiveUpStream(call, left) })
+		if next.Reelects {
+			left = max(left, defaultFinishWithin) // the election needs time, however short finishWithin is
+		}
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.GiveUpStream(call, left, next.Reelects) })
 	}
 }
 

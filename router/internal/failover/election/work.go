@@ -20,8 +20,9 @@ type Callee interface {
 	// EndStreams interrupts the given invocations, and sends their callers an error that contains reason.
 	EndStreams(invocations []wamp.ID, reason string)
 	// GiveUpStream reports to users that a handover has stopped waiting for a stream. It ends the stream after the given
-	// delay, or at once if the delay is not positive.
-	GiveUpStream(call longcalls.Call, after time.Duration)
+	// delay, or at once if the delay is not positive. If reelects is true, the session stands for election again, and the
+	// stream ends only if the session is a standby by then. A later call for the same stream replaces the deadline.
+	GiveUpStream(call longcalls.Call, after time.Duration, reelects bool)
 	// SlowProcedures returns the slow procedures whose calls delay a change of the active callee. A procedure is slow if
 	// each of its last two calls lasted at least longcalls.MaxQuickDuration, and the longer one at least the given duration.
 	SlowProcedures(took time.Duration) []longcalls.Procedure

@@ -34,7 +34,7 @@ func (Callee) UnfinishedOf(func(wamp.Match, string) bool, time.Time) election.Wo
 
 func (Callee) Disconnected() bool                                 { return false }
 func (Callee) EndStreams([]wamp.ID, string)                       {}
-func (Callee) GiveUpStream(longcalls.Call, time.Duration)         {}
+func (Callee) GiveUpStream(longcalls.Call, time.Duration, bool)   {}
 func (Callee) SlowProcedures(time.Duration) []longcalls.Procedure { return nil }
 func (Callee) AwaitGap(bool)                                      {}
 func (Callee) NoteDelay(longcalls.Call)                           {}

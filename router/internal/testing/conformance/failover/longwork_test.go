@@ -12,7 +12,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
-	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -25,6 +24,8 @@ const (
 	forever = time.Hour
 	// clientCallTimeout is the default call timeout of the client packages.
 	clientCallTimeout = 10 * time.Second
+	// restOfEndlessStream is how long a stream continues at most after a handover has waited finishWithin for it.
+	restOfEndlessStream = 41 * time.Second
 )
 
 // longWork describes the calls of svc.work in one test case.
@@ -420,7 +421,7 @@ func TestDuringHandoverSettingOfAURIAppliesWhenAPrefixRegistrationServesIt(t *te
 
 func TestHandoverLetsAFiniteStreamFinishAndCancelsAnEndlessOne(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachHandoverTrigger(t, routertest.AllSides, "Wait", func(w *longWorkFixture, step string, take func() string) {
+	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.trackReply(w.call(workURI, 30*time.Second, 0, true), false)
 		endless := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
@@ -440,7 +441,7 @@ func TestHandoverLetsAFiniteStreamFinishAndCancelsAnEndlessOne(t *testing.T) {
 
 func TestSwitchoverDoesNotWaitForStreamsOfAProcedureThatStreamsEndlessly(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withLongWork(t, routertest.AllSides, "Wait", func(_ *testing.T, w *longWorkFixture) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		old := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Minute)
 		young := w.call(workURI, forever, 0, true)
@@ -458,7 +459,7 @@ func TestSwitchoverDoesNotWaitForStreamsOfAProcedureThatStreamsEndlessly(t *test
 
 func TestNearlyFinishedLongStreamCompletesDespiteAHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachHandoverTrigger(t, routertest.AllSides, "Wait", func(w *longWorkFixture, step string, take func() string) {
+	eachHandoverTrigger(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.trackReply(w.call(workURI, 80*time.Second, 0, true), false)
 		time.Sleep(62 * time.Second)
 		w.trackReply(w.call(workURI, 15*time.Second, 0, true), false)
@@ -471,22 +472,16 @@ func TestNearlyFinishedLongStreamCompletesDespiteAHandover(t *testing.T) {
 	})
 }
 
-// With duringHandover: End, or in an exclusive service, a handover ends an old stream at once, so that its caller can reach the
-// successor.
-func TestHandoverCancelsALongStreamAtOnceIfDuringHandoverIsEndOrTheServiceIsExclusive(t *testing.T) {
+// With duringHandover: End, a handover ends an old stream at once, so that its caller can reach the successor.
+func TestHandoverCancelsALongStreamAtOnceIfDuringHandoverIsEnd(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	t.Parallel()
-	for policy, cluster := range map[string]string{"End": "", "Wait": majorityOfThree} {
-		t.Run(policy, func(t *testing.T) {
-			withLongWork(t, cluster, policy, func(_ *testing.T, w *longWorkFixture) {
-				old := w.call(workURI, forever, 0, true)
-				time.Sleep(61 * time.Second)
-				w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["switchover"](w)), time.Second)
-				w.expectCanceled(old, "again")
-				w.stopAndExpectNoErrors()
-			})
-		})
-	}
+	withLongWork(t, "", "End", func(_ *testing.T, w *longWorkFixture) {
+		old := w.call(workURI, forever, 0, true)
+		time.Sleep(61 * time.Second)
+		w.expectAtMost("the handover took", w.awaitJobAt(handoverTriggers["switchover"](w)), time.Second)
+		w.expectCanceled(old, "again")
+		w.stopAndExpectNoErrors()
+	})
 }
 
 func TestHandoverFromAHungInstanceWaitsAtMostOneCallTimeout(t *testing.T) {
@@ -688,9 +683,10 @@ func TestHandoverDoesNotKeepAProcedurePausedForASilentStream(t *testing.T) {
 				time.Sleep(3 * time.Second)
 				w.startShortCalls(workURI)
 				w.expectAtMost("the handover took another", w.awaitJobAt(successor), 20*time.Second)
-				w.expectCanceled(stream, "finishWithin")
 				w.stopAndExpectNoErrors()
 				w.expectAtMost("a short call waited", w.longestWait, time.Second)
+				time.Sleep(restOfEndlessStream)
+				w.expectCanceled(stream, "finishWithin")
 			})
 		})
 	}

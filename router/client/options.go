@@ -11,9 +11,9 @@ import (
 
 // CallOptions are the options of a call. Pass them in its argument list.
 type CallOptions struct {
-	// Timeout limits the whole call, including retries and the wait for a connection. If it is zero, only the context limits
-	// the call. If the router fails to report the timeout, the client ends the call after a grace period of a quarter of
-	// Timeout, at most a second. Timeout does not run while the call waits for the session's earlier subscriptions.
+	// Timeout limits the whole call, including retries and the wait for a connection, unless the context's deadline is earlier.
+	// If the router fails to report the timeout, the client ends the call after a grace period of a quarter of Timeout, at most
+	// a second. Timeout does not run while the call waits for the session's earlier subscriptions.
 	Timeout time.Duration
 	// Retry repeats the call, with a back-off, while the router refuses it: see [ErrNotExecuted]. Repeats end at Timeout or
 	// at the context's deadline, and without either after 10 s.

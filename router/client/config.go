@@ -87,12 +87,13 @@ type Config struct {
 	// OnConnect is called after each connection, including the first, once registrations and subscriptions are restored. The
 	// client waits for OnConnect and OnError, so neither may call Close. If the session ends while OnConnect runs, the
 	// client reconnects after at most 5 s. Calls of OnConnect never overlap. After the client has left a stopping router,
-	// the calls that it resends wait up to a second for OnConnect to return. So do later calls of the same procedures from
-	// other goroutines.
+	// the calls that it resends wait up to a second for OnConnect to return. So do later calls of the same procedures, unless
+	// they use ctx.
 	//
-	// A subscription or registration of OnConnect replaces the one that an earlier call has made for the same URI. No event or
-	// call is lost, and the replaced one ends. Until OnConnect returns, the goroutines that it starts directly count as part of it.
-	OnConnect func(Session)
+	// To subscribe or register in each session without multiplying handlers, use the methods of [Setup]. Until OnConnect returns,
+	// Client.Subscribe, Client.Follow and Client.Register replace a handler in the same way if they get ctx, which ends at Close.
+	// Everything else adds a handler.
+	OnConnect func(ctx context.Context, setup *Setup)
 	// OnError is called with background errors, which no method can return: for example a lost connection, a failed
 	// reconnect, a registration that could not be restored, or [ErrEventsLost]. The client keeps retrying.
 	OnError func(error)

@@ -1,110 +1,105 @@
 package client
 
 import (
+	"context"
 	"reflect"
-	"runtime"
-	"runtime/debug"
 	"slices"
-	"strings"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Config.OnConnect runs in each session, but its subscriptions and registrations outlive the session. So each of them replaces
-// the one that an earlier run has made. Otherwise each reconnect would add a handler, or fail to register.
+// Setup is one run of [Config].OnConnect, for one session.
+//
+// Subscriptions and registrations outlive a session. So those of a Setup replace the handler that an earlier Setup has added for
+// the same URI, and no other. No event or call is lost, and the replaced subscription or registration ends. If a later Setup has
+// added a handler for the URI already, that one stays, and the new one ends at once. Any goroutine may use a Setup, also after
+// OnConnect has returned.
+type Setup struct {
+	Session
 
-// onConnectRuns records the runs of Config.OnConnect and their bindings. Client.mu guards it.
-type onConnectRuns struct {
-	// latest is the number of the latest run, counted from 1.
-	latest uint64
-	// goroutine is the id of that run's goroutine. It is empty while OnConnect does not run.
-	goroutine string
-	// bindings holds the members of Client.bindingSet that a run has made, oldest first.
-	bindings map[bindingKey][]*binding
+	service *Service
+	// number counts the runs of OnConnect, from 1.
+	number   uint64
+	returned atomic.Bool
 }
 
-func (o *onConnectRuns) add(b *binding) {
-	if b.onConnectRun == 0 {
-		return
-	}
-	if o.bindings == nil {
-		o.bindings = map[bindingKey][]*binding{}
-	}
-	o.bindings[b.bindingKey()] = append(o.bindings[b.bindingKey()], b)
+// Subscribe is like [Service.AddSubscription], but replaces the handler of an earlier Setup.
+func (s *Setup) Subscribe(topic string, handler func(*Event), options ...SubscribeOptions) (*ServiceSubscription, error) {
+	return s.service.addSubscription(s, topic, handler, options)
 }
 
-func (o *onConnectRuns) remove(b *binding) {
-	if b.onConnectRun == 0 {
+// Register is like [Service.Register], but replaces the handler of an earlier Setup.
+func (s *Setup) Register(uri string, handler Handler, options ...RegisterOptions) (*ServiceRegistration, error) {
+	return s.service.register(s, uri, handler, options)
+}
+
+// setupKey is the context key of a client's Setup.
+type setupKey struct{ c *Client }
+
+// callOnConnect calls Config.OnConnect for s. c.onConnectLock must be held.
+func (c *Client) callOnConnect(s *session) {
+	if c.service == nil { // a Client of Dial gets one that never runs, to record the procedures of Setup.Register
+		c.service = newServiceOn(c)
+	}
+	c.setups++
+	setup := &Setup{Session: s.Session, service: c.service, number: c.setups}
+	defer setup.returned.Store(true)
+	c.cfg.OnConnect(context.WithValue(c.ctx, setupKey{c}, setup), setup)
+}
+
+// runningSetup returns the Setup from whose context ctx derives. It returns nil if there is none, or its OnConnect has returned.
+func (c *Client) runningSetup(ctx context.Context) *Setup {
+	setup, _ := ctx.Value(setupKey{c}).(*Setup)
+	if setup == nil || setup.returned.Load() {
+		return nil
+	}
+	return setup
+}
+
+// setupBindings holds the members of Client.bindingSet that a Setup has made, oldest first. Client.mu guards it.
+type setupBindings map[bindingKey][]*binding
+
+func (all setupBindings) add(b *binding) {
+	if b.setup != 0 {
+		all[b.bindingKey()] = append(all[b.bindingKey()], b)
+	}
+}
+
+func (all setupBindings) remove(b *binding) {
+	if b.setup == 0 {
 		return
 	}
 	key := b.bindingKey()
-	o.bindings[key] = slices.DeleteFunc(o.bindings[key], func(other *binding) bool { return other == b })
-	if len(o.bindings[key]) == 0 {
-		delete(o.bindings, key)
+	all[key] = slices.DeleteFunc(all[key], func(other *binding) bool { return other == b })
+	if len(all[key]) == 0 {
+		delete(all, key)
 	}
 }
 
-func (c *Client) setOnConnectRunning(running bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.onConnect.goroutine = ""
-	if running {
-		c.onConnect.goroutine, _ = goroutineIDs()
-		c.onConnect.latest++
+// claim records that the new binding b belongs to s, which may be nil. It returns the binding that b has to replace, if any, and
+// returns each binding only once. If there is none, but a later Setup has one, claim ends b and reports that it is overtaken.
+func (s *Setup) claim(b *binding) (replaced *binding, overtaken bool) {
+	if s == nil {
+		return nil, false
 	}
-}
-
-// goroutineIDs returns the ids of the calling goroutine and of the one that has started it, if any. Only a stack trace has them.
-func goroutineIDs() (own, parent string) {
-	stack := string(debug.Stack())
-	own, _, _ = strings.Cut(strings.TrimPrefix(stack, "goroutine "), " ")
-	_, creator, _ := strings.Cut(stack, "\ncreated by ")
-	creator, _, _ = strings.Cut(creator, "\n")
-	_, parent, _ = strings.Cut(creator, " in goroutine ")
-	return own, parent
-}
-
-// callOnConnect calls Config.OnConnect. It is a separate function so that isOnConnectGoroutine can find it on the stack.
-func (c *Client) callOnConnect(s *session) { c.cfg.OnConnect(s.Session) }
-
-// isOnConnectGoroutine reports whether the calling goroutine is inside Config.OnConnect. It inspects the stack, because
-// OnConnect receives no context that could mark its requests.
-func isOnConnectGoroutine() bool {
-	name := runtime.FuncForPC(reflect.ValueOf((*Client).callOnConnect).Pointer()).Name()
-	var stack [256]uintptr
-	frames := runtime.CallersFrames(stack[:runtime.Callers(0, stack[:])])
-	for {
-		frame, more := frames.Next()
-		if frame.Function == name {
-			return true
+	b.c.mu.Lock()
+	defer b.c.mu.Unlock()
+	b.setup = s.number
+	for _, other := range b.c.setupBindings[b.bindingKey()] {
+		if (other.dynamic == nil) != (b.dynamic == nil) {
+			continue
 		}
-		if !more {
-			return false
+		if other.setup < s.number {
+			b.c.setupBindings.remove(other)
+			return other, false
 		}
+		overtaken = overtaken || other.setup > s.number
 	}
-}
-
-// claimForOnConnect sets b.onConnectRun if the running Config.OnConnect, or a goroutine that it has started, is making the new
-// binding b. It returns the binding that b has to replace, or nil. It returns each binding only once.
-func (c *Client) claimForOnConnect(b *binding) (replaced *binding) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.onConnect.goroutine == "" {
-		return nil
+	if overtaken {
+		b.end(nil)
 	}
-	// The rest of the program may subscribe at the same time, and its handlers have to stay.
-	if own, parent := goroutineIDs(); own != c.onConnect.goroutine && parent != c.onConnect.goroutine {
-		return nil
-	}
-	b.onConnectRun = c.onConnect.latest
-	for _, earlier := range c.onConnect.bindings[b.bindingKey()] {
-		sameKind := (earlier.dynamic == nil) == (b.dynamic == nil)
-		if sameKind && earlier.onConnectRun < b.onConnectRun {
-			c.onConnect.remove(earlier)
-			return earlier
-		}
-	}
-	return nil
+	return nil, overtaken
 }
 
 // takeOver ends the registration old, and gives its id to r without a request to the router. It returns false, and changes
@@ -118,10 +113,8 @@ func (r *Registration) takeOver(old *binding) bool {
 	return true
 }
 
-// replaceEarlierRun makes the new subscription take the place, the queue and the position of the one that an earlier run of
-// Config.OnConnect has made, if there is one.
-func (sub *Subscription) replaceEarlierRun() error {
-	old := sub.c.claimForOnConnect(&sub.binding)
+// takeOver gives the new subscription the place, the queue and the position of old, which may be nil.
+func (sub *Subscription) takeOver(old *binding) error {
 	if old == nil {
 		return nil
 	}

@@ -29,10 +29,6 @@ type outgoingContent struct {
 	// resend is the call's position among the calls to resend. It is set from when a stopping router returns the call
 	// unexecuted until the call is sent again.
 	resend *resendEntry
-	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Calls made by OnConnect must not wait for
-	// the session's setup. The client normally recognizes them by inspecting the goroutine's stack, but Go and CallAll send
-	// from another goroutine.
-	fromOnConnect bool
 }
 
 // flagOption is an option with the value true. It is the only option of most messages that have it, so it is encoded only once.

@@ -57,9 +57,7 @@ func (c *Client) runOnConnect(s *session) {
 	running, returned := context.WithCancel(context.Background())
 	c.running.Go(func() {
 		defer returned()
-		c.setOnConnectRunning(true)
 		c.callOnConnect(s)
-		c.setOnConnectRunning(false)
 		<-c.onConnectLock
 	})
 	select {

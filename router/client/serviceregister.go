@@ -31,6 +31,11 @@ type ServiceRegistration struct {
 // Register returns an error for an invalid URI or option, and if the service has a handler for uri with the same Match. It
 // returns [ErrClosed] once the stopping service has unregistered its procedures.
 func (s *Service) Register(uri string, handler Handler, options ...RegisterOptions) (*ServiceRegistration, error) {
+	return s.register(nil, uri, handler, options)
+}
+
+// register implements Register, for which setup is nil, and Setup.Register.
+func (s *Service) register(setup *Setup, uri string, handler Handler, options []RegisterOptions) (*ServiceRegistration, error) {
 	var all Options
 	for _, o := range options {
 		all = merged(all, o.Options())
@@ -46,7 +51,10 @@ func (s *Service) Register(uri string, handler Handler, options ...RegisterOptio
 	if s.unregistered.Load() {
 		return nil, ErrClosed
 	}
-	replaced := s.client.claimForOnConnect(&r.binding)
+	replaced, overtaken := setup.claim(&r.binding)
+	if overtaken {
+		return &ServiceRegistration{service: s, registration: r}, nil
+	}
 	existing := s.dynamicProcedures[key]
 	if s.declaredKeys[key] || existing != nil && &existing.binding != replaced {
 		return nil, &Error{URI: wamp.ErrProcedureAlreadyExists, Args: []any{fmt.Sprintf("the service already has a handler for %q", uri)}}

@@ -20,6 +20,11 @@ type ServiceSubscription struct {
 // AddSubscription returns an error for an invalid topic or option, and [ErrClosed] once the service has stopped. A service
 // cannot both follow a topic and subscribe to it: AddSubscription then fails, or Run if it is called later.
 func (s *Service) AddSubscription(topic string, handler func(*Event), options ...SubscribeOptions) (*ServiceSubscription, error) {
+	return s.addSubscription(nil, topic, handler, options)
+}
+
+// addSubscription implements AddSubscription, for which setup is nil, and Setup.Subscribe.
+func (s *Service) addSubscription(setup *Setup, topic string, handler func(*Event), options []SubscribeOptions) (*ServiceSubscription, error) {
 	var all Options
 	for _, o := range options {
 		all = merged(all, o.Options())
@@ -33,7 +38,11 @@ func (s *Service) AddSubscription(topic string, handler func(*Event), options ..
 	}
 	sub := s.client.newSubscription(topic, eventHandlers{handler: handler}, []Options{all})
 	sub.makeDynamic("subscription to " + topic)
-	if err := sub.replaceEarlierRun(); err != nil {
+	replaced, overtaken := setup.claim(&sub.binding)
+	if overtaken {
+		return &ServiceSubscription{subscription: sub}, nil
+	}
+	if err := sub.takeOver(replaced); err != nil {
 		return nil, err
 	}
 	if err := s.client.addDynamic(&sub.binding); err != nil {

@@ -169,7 +169,7 @@ func (env *commandEnv) connectLongLived(cmd *cobra.Command) (*client.Client, err
 			lost = true
 			fmt.Fprintln(cmd.ErrOrStderr(), sanitize(err.Error()))
 		}
-		cfg.OnConnect = func(s client.Session) {
+		cfg.OnConnect = func(_ context.Context, s *client.Setup) {
 			if lost {
 				fmt.Fprintf(cmd.ErrOrStderr(), "connected again to %s\n", dialing.Redact(s.Address))
 			}

@@ -73,7 +73,7 @@ func (s *bystander) newInstance(c *cluster, name string) *wampclient.Service {
 	instance := wampclient.NewService(func(cfg *wampclient.Config) {
 		*cfg = c.atFirstTwo(realm)
 		cfg.Instance = name
-		cfg.OnConnect = func(session wampclient.Session) { address.Store(session.Address) }
+		cfg.OnConnect = func(_ context.Context, session *wampclient.Setup) { address.Store(session.Address) }
 	})
 	instance.Procedure(bystanderProcedure, wampclient.Func(func(_ context.Context, _ *wampclient.Invocation, text string) (string, error) {
 		return text, nil

@@ -87,7 +87,7 @@ func callWhileTokensExpire(t *testing.T, routers *routertest.Cluster) {
 	callee, err := client.Dial(ctx, client.Config{
 		Addresses: []string{"ws://" + routers.Address(0) + "/ws"}, NetDial: routers.NetDial, Realm: "shop",
 		Login: client.TicketFunc("", onlyToLogIn),
-		OnConnect: func(s client.Session) {
+		OnConnect: func(_ context.Context, s *client.Setup) {
 			mu.Lock()
 			defer mu.Unlock()
 			sessions[s.ID] = s.AuthID == "worker"

@@ -114,7 +114,7 @@ func TestDeviceBehindAProxy(t *testing.T) {
 	service := client.NewService(func(cfg *client.Config) {
 		cfg.Proxy = proxyURL
 		cfg.AuthExtra = map[string]any{"model": "T-1"}
-		cfg.OnConnect = func(s client.Session) { granted <- s.AuthExtra() }
+		cfg.OnConnect = func(_ context.Context, s *client.Setup) { granted <- s.AuthExtra() }
 	})
 
 	startService(t, service)

@@ -305,7 +305,7 @@ func TestStopLimitsLateCalls(t *testing.T) {
 				}
 				service = client.NewService(func(cfg *client.Config) {
 					*cfg = virtual(c, 0)
-					cfg.OnConnect = func(client.Session) { callFrom("OnConnect") }
+					cfg.OnConnect = func(context.Context, *client.Setup) { callFrom("OnConnect") }
 				})
 				service.Subscribe("com.placed", func(*client.Event) {
 					time.Sleep(2 * time.Second)

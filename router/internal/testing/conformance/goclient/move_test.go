@@ -148,7 +148,7 @@ func TestMoveEndsTheSessionForOthers(t *testing.T) {
 		}
 		sessions := make(chan client.Session, 10)
 		cfg := virtual(c, 0, 1)
-		cfg.OnConnect = func(s client.Session) { sessions <- s }
+		cfg.OnConnect = func(_ context.Context, s *client.Setup) { sessions <- s.Session }
 		device := dial(t, cfg)
 		var news recorder
 		if _, err := device.Subscribe(t.Context(), "com.example.news", func(e *client.Event) { news.add(&e.Message) }); err != nil {

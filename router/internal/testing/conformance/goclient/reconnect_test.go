@@ -47,7 +47,7 @@ func TestConnectsAgain(t *testing.T) {
 	connected, failed := make(chan client.Session, 10), make(chan error, 100)
 	c := dial(t, client.Config{
 		Addresses: []string{raw(dev.Routers[0]), raw(dev.Routers[1])}, NetDial: wire.dial,
-		OnConnect: func(s client.Session) { connected <- s }, OnError: func(err error) { failed <- err },
+		OnConnect: func(_ context.Context, s *client.Setup) { connected <- s.Session }, OnError: func(err error) { failed <- err },
 	})
 	if s := receive(t, connected); s.Address != raw(dev.Routers[0]) || s.ID == 0 || s.ID != c.Session().ID || s.AuthRole != "anonymous" {
 		t.Errorf("first session = %+v, want the client's anonymous session at router 0", s)
@@ -215,7 +215,7 @@ func TestRequestOfOnConnectEnds(t *testing.T) {
 				var running atomic.Bool
 				results := make(chan error, 2)
 				cfg := virtual(c, 0, 1)
-				cfg.OnConnect = func(client.Session) {
+				cfg.OnConnect = func(context.Context, *client.Setup) {
 					if running.Swap(true) {
 						t.Error("OnConnect runs twice at once")
 					}

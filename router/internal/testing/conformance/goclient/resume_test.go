@@ -198,22 +198,22 @@ func TestOnConnectReplacesItsEarlierHandlers(t *testing.T) {
 			events := make(inbox, 20)
 			var service *client.Service
 			var runs atomic.Int32
-			onConnect := func(client.Session) {
+			onConnect := func(ctx context.Context, setup *client.Setup) {
 				run := fmt.Sprint(runs.Add(1))
 				handler := func(e *client.Event) { events <- fmt.Sprint(e.Args()[0], "@", run) }
 				// The options of com.changing differ from run to run.
 				for uri, options := range map[string]client.RegisterOptions{"com.same": {}, "com.changing": {Concurrency: int(runs.Load())}} {
 					if dynamic {
-						must.Value(service.Register(uri, answering(run), options))
+						must.Value(setup.Register(uri, answering(run), options))
 					} else {
-						must.Value(service.Client().Register(t.Context(), uri, answering(run), options.Options()))
+						must.Value(service.Client().Register(ctx, uri, answering(run), options.Options()))
 					}
 				}
 				for range 2 {
 					if dynamic {
-						must.Value(service.AddSubscription("com.orders", handler))
+						must.Value(setup.Subscribe("com.orders", handler))
 					} else {
-						must.Value(service.Client().Subscribe(t.Context(), "com.orders", handler))
+						must.Value(service.Client().Subscribe(ctx, "com.orders", handler))
 					}
 				}
 			}
@@ -250,9 +250,9 @@ func TestOnConnectReplacesNoHandlerOfTheRestOfTheProgram(t *testing.T) {
 		var own atomic.Int32
 		service = client.NewService(func(cfg *client.Config) {
 			*cfg = link.config()
-			cfg.OnConnect = func(client.Session) {
+			cfg.OnConnect = func(_ context.Context, setup *client.Setup) {
 				var group sync.WaitGroup
-				group.Go(func() { must.Value(service.AddSubscription("com.news", func(*client.Event) { own.Add(1) })) })
+				group.Go(func() { must.Value(setup.Subscribe("com.news", func(*client.Event) { own.Add(1) })) })
 				group.Wait()
 				began <- struct{}{}
 				<-proceed
@@ -277,6 +277,43 @@ func TestOnConnectReplacesNoHandlerOfTheRestOfTheProgram(t *testing.T) {
 	})
 }
 
+func TestOnlyTheSetupReplacesHandlersAfterOnConnect(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		link := &flakyLink{cluster: c}
+		type run struct {
+			ctx   context.Context
+			setup *client.Setup
+		}
+		runs := make(chan run, 3)
+		cfg := link.config()
+		cfg.OnConnect = func(ctx context.Context, setup *client.Setup) { runs <- run{ctx, setup} }
+		subscriber := dial(t, cfg)
+		link.interrupt(func() {})
+		link.interrupt(func() {})
+		all := []run{receive(t, runs), receive(t, runs), receive(t, runs)}
+		var ofSetups, ofContexts [3]atomic.Int32
+		// The third run overtakes the second one.
+		for _, i := range []int{0, 2, 1} {
+			must.Value(all[i].setup.Subscribe("com.news", func(*client.Event) { ofSetups[i].Add(1) }))
+			must.Value(all[i].setup.Register("com.run", answering(fmt.Sprint(i))))
+			must.Value(subscriber.Subscribe(all[i].ctx, "com.news", func(*client.Event) { ofContexts[i].Add(1) }))
+		}
+		other := dial(t, virtual(c, 0))
+		publish(t, other, "com.news", "a")
+		time.Sleep(time.Second)
+		for i, want := range []int32{0, 0, 1} {
+			if ofSetups[i].Load() != want || ofContexts[i].Load() != 1 {
+				t.Errorf("run %d: the handlers of its Setup and its context got %d and %d events, want %d and 1",
+					i, ofSetups[i].Load(), ofContexts[i].Load(), want)
+			}
+		}
+		if got := must.Value(other.Call(t.Context(), "com.run")).Args()[0]; got != "2" {
+			t.Errorf("run %v has answered, want 2", got)
+		}
+	})
+}
+
 func TestReplacedSubscriptionEndsAlone(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -286,8 +323,8 @@ func TestReplacedSubscriptionEndsAlone(t *testing.T) {
 		var previous *client.Subscription
 		service = client.NewService(func(cfg *client.Config) {
 			*cfg = link.config()
-			cfg.OnConnect = func(client.Session) {
-				sub := must.Value(service.Client().Follow(t.Context(), "com.news", events.handle, func() {}))
+			cfg.OnConnect = func(ctx context.Context, _ *client.Setup) {
+				sub := must.Value(service.Client().Follow(ctx, "com.news", events.handle, func() {}))
 				if previous != nil {
 					receive(t, previous.Done())
 					must.Succeed(t, previous.Unsubscribe(t.Context()))

@@ -91,3 +91,100 @@ func ExampleError() {
 		fmt.Println(e.URI, e.Args)
 	}
 }
+
+func ExampleService() {
+	service := client.NewService()
+	service.Procedure("com.example.greet", client.Func(func(_ context.Context, _ *client.Invocation, name string) (string, error) {
+		return "Hello " + name, nil
+	}))
+	service.Subscribe("com.example.greeting", func(e *client.Event) { fmt.Println(e.Args()...) })
+	service.Main()
+}
+
+func ExampleService_Call() {
+	service := client.NewService()
+	go service.Main()
+
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	result, err := service.Call(ctx, "com.example.price", "chair", client.CallOptions{Idempotent: true})
+	switch {
+	case errors.Is(err, client.ErrNotExecuted):
+		fmt.Println("no callee has received the call:", err)
+	case err != nil:
+		fmt.Println("the call may have run:", err)
+	default:
+		fmt.Println(result.Args()...)
+	}
+}
+
+func ExampleService_CallAll() {
+	service := client.NewService()
+	go service.Main()
+
+	outcomes, err := service.CallAll(context.Background(), "com.example.reload", client.CallOptions{Timeout: 10 * time.Second})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, outcome := range outcomes {
+		fmt.Println(outcome.Instance, outcome.Err)
+	}
+}
+
+func ExampleService_Publish() {
+	service := client.NewService()
+	go service.Main()
+
+	err := service.Publish(context.Background(), "com.example.weather.oslo", -3.5, client.PublishOptions{Retain: true})
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func ExampleService_Job() {
+	service := client.NewService()
+	// The procedure names the WampService whose active instance runs the job.
+	service.Procedure("com.example.status", func(context.Context, *client.Invocation) (any, error) { return "ok", nil })
+	service.Job(func(ctx context.Context, lease *client.Lease) error {
+		for {
+			select {
+			case <-time.After(time.Minute):
+				fmt.Println("sending reminders in term", lease.Term)
+			case <-ctx.Done():
+				return nil
+			}
+		}
+	})
+	service.Main()
+}
+
+func ExampleProgress() {
+	service := client.NewService()
+	service.Procedure("com.example.count", func(ctx context.Context, call *client.Invocation) (any, error) {
+		for n := range 3 {
+			if err := call.Progress(ctx, n); err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	})
+	go service.Main()
+
+	show := client.Progress(func(part *client.Result) { fmt.Println(part.Args()...) })
+	if _, err := service.Call(context.Background(), "com.example.count", show); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func ExampleSetup() {
+	service := client.NewService(func(cfg *client.Config) {
+		cfg.OnConnect = func(_ context.Context, setup *client.Setup) {
+			// After a reconnect, this handler replaces the one of the previous session.
+			_, err := setup.Subscribe("com.example.inbox."+setup.AuthID, func(e *client.Event) { fmt.Println(e.Args()...) })
+			if err != nil {
+				log.Print(err)
+			}
+		}
+	})
+	service.Main()
+}

@@ -8,7 +8,7 @@ const { platform } = require('./node/index');
  * @property {number} [term] the fencing token, in a procedure handler or job
  * @property {boolean} [inProcedure]
  * @property {JobScope} [job]
- * @property {import('./steps').Origin} [origin] in a step of onSession
+ * @property {{origin?: import('./steps').Origin}} [step] in a step of onSession; it has an origin until the step returns
  * @property {import('./traces').TraceOptions} [trace] the trace context that calls and publications inherit
  */
 

@@ -1,86 +1,78 @@
 // Tracks which run of an onSession step makes a subscription or registration, so that the next run replaces it.
 'use strict';
-const { platform } = require('./node/index');
+const { register } = require('./register');
 const { scopes } = require('./scope');
 
-/** @typedef {{run: () => unknown}} Step a function added with onSession */
+/** @import { Service, Setup } from '..' */
+/** @typedef {{run: (setup?: any) => unknown, service: Service}} Step a function added with onSession */
 
 /**
- * The run of a step that has made a subscription or registration.
+ * One run of a step.
  * @typedef {object} Origin
- * @property {Step | undefined} step undefined if it is unknown, as in a browser after the step's first await
- * @property {number} round a later run of a step has a higher round
+ * @property {Step} step
+ * @property {number} round a later run has a higher round
  */
 
-// All Services count their rounds together, because a step may subscribe through another Service.
 let lastRound = 0;
 
-/** Runs the steps of a Service. */
-class StepRuns {
-  #round = 0;
-  /** The number of steps that have begun in the latest session, and have not ended. */
-  #running = { count: 0 };
-
-  /** The origin of a subscription or registration that is made now, or undefined outside the steps. */
-  get origin() {
-    const origin = scopes.getStore()?.origin;
-    if (origin || platform.hasAsyncContext) return origin;
-    return this.#running.count > 0 ? { step: undefined, round: this.#round } : undefined;
-  }
-
-  beginSession() {
-    this.#running = { count: 0 };
-    this.beginRound();
-  }
-
-  /** Makes the following runs replace what earlier ones have made. */
-  beginRound() {
-    this.#round = ++lastRound;
-  }
-
-  /** @param {Step} step */
-  async run(step) {
-    const running = this.#running;
-    running.count++;
-    try {
-      await scopes.run({ ...scopes.getStore(), origin: { step, round: this.#round } }, () => step.run.call(null));
-    } finally {
-      running.count--;
-    }
-  }
+/** Returns the run to which a subscription or registration that is made now belongs, or undefined. */
+function currentOrigin() {
+  return scopes.getStore()?.step?.origin;
 }
 
 /**
- * Reports whether two functions come from the same code. Bound functions all have the same text, and differ only in their names.
- * @param {Function} a
- * @param {Function} b
+ * Calls action as a part of origin, until its promise, if any, settles. In a browser, its first await ends that.
+ * @template R
+ * @param {Origin} origin
+ * @param {() => R} action
+ * @returns {R}
  */
-function hasSameCode(a, b) {
-  return a.name === b.name && String(a) === String(b);
+function runAs(origin, action) {
+  /** Timers and promises inherit this object, so clearing it ends the run for them too. @type {{origin?: Origin}} */
+  const step = { origin };
+  const end = () => delete step.origin;
+  /** @type {any} */
+  let result;
+  try {
+    result = scopes.run({ ...scopes.getStore(), step }, action);
+    return result;
+  } finally {
+    if (result instanceof Promise) result.then(end, end);
+    else end();
+  }
+}
+
+/** @param {Step} step */
+function runStep(step) {
+  const origin = { step, round: ++lastRound };
+  /** @type {Setup} */
+  const setup = {
+    subscribe: (topic, handler, options) => runAs(origin, () => step.service.subscribe(topic, handler, options)),
+    register: (/** @type {string} */ uri, /** @type {any} */ handler, /** @type {any} */ options) => (
+      runAs(origin, () => register(step.service, uri, handler, options))
+    ),
+  };
+  // A function such as load(page = 1) must not get the setup for its optional parameter.
+  return runAs(origin, () => Promise.resolve(step.run.length > 0 ? step.run.call(null, setup) : step.run.call(null)));
 }
 
 /**
  * Returns the first of a URI's declarations that another run of the same step has made. One of an earlier run takes precedence.
- * @template {{origin?: Origin, handler: Function}} Declaration
+ * @template {{origin?: Origin}} Declaration
  * @param {Iterable<Declaration>} declarations
  * @param {Origin | undefined} origin
- * @param {Function} [handler] the new declaration's, if a URI can have several
  * @returns {{repeated?: Declaration, overtaken: boolean}} overtaken is true if a later run has made it, so that it must stay
  */
-function findRepeated(declarations, origin, handler) {
+function findRepeated(declarations, origin) {
   if (!origin) return { overtaken: false };
   let later;
   for (const declaration of declarations) {
     const other = declaration.origin;
-    if (!other) continue;
-    // Without a known step, any part of the page may have subscribed while a step waited. A step repeats its handler's code.
-    const isSameStep = other.step && origin.step ? other.step === origin.step : !handler || hasSameCode(declaration.handler, handler);
-    if (!isSameStep) continue;
+    if (other?.step !== origin.step) continue;
     if (other.round < origin.round) return { repeated: declaration, overtaken: false };
     if (other.round > origin.round) later ??= declaration;
   }
   return { repeated: later, overtaken: later !== undefined };
 }
 
-exports.StepRuns = StepRuns;
-exports.findRepeated = findRepeated;
+module.exports = { currentOrigin, findRepeated, runStep };

@@ -16,6 +16,7 @@ const { Procedure } = require('./procedures');
 const { Run } = require('./run');
 const { scopes } = require('./scope');
 const { Service, replaceRun } = require('./service');
+const { runStep } = require('./steps');
 const { openStream } = require('./streams');
 const { chooseProcedure } = require('./testpools');
 const { sending } = require('./traces');
@@ -189,7 +190,7 @@ class TestRun extends Run {
   async runSessionCallbacks() {
     for (const step of this.declared.sessionCallbacks) {
       if (this.#startedCallbacks.has(step)) continue;
-      this.#startedCallbacks.set(step, Promise.resolve().then(() => step.run.call(null)).catch((error) => this.failures.push(error)));
+      this.#startedCallbacks.set(step, Promise.resolve().then(() => runStep(step)).catch((error) => this.failures.push(error)));
     }
     await Promise.all(this.#startedCallbacks.values());
     this.#throwFailure();

@@ -58,3 +58,10 @@ class Logged extends Service {
   }
 }
 register(new Logged(), 'com.any', ([value]) => value);
+
+typed.onSession((setup) => {
+  setup.register('com.greet', ([name]) => name.toUpperCase());
+  // @ts-expect-error: the Api has no such URI
+  setup.register('com.unknown', () => 1);
+});
+plain.onSession(({ register: add, subscribe }) => [add('com.any', ([value]) => value), subscribe('com.any', ([value]) => value)]);

@@ -5,7 +5,6 @@ const { test } = require('node:test');
 const { setImmediate } = require('node:timers/promises');
 const { register } = require('..');
 const { platform: browser } = require('../lib/browser/index');
-const { platform } = require('../lib/node/index');
 const { scopes } = require('../lib/scope');
 const { EVENT, INVOCATION, REGISTER, UNREGISTER, UNREGISTERED, YIELD, setUp, until } = require('./router');
 
@@ -21,8 +20,6 @@ function simulateBrowser(t) {
   const storage = browser.createStorage();
   t.mock.method(scopes, 'run', storage.run);
   t.mock.method(scopes, 'getStore', storage.getStore);
-  platform.hasAsyncContext = false;
-  t.after(() => (platform.hasAsyncContext = true));
 }
 
 for (const where of ['Node.js', 'a browser']) {
@@ -32,12 +29,12 @@ for (const where of ['Node.js', 'a browser']) {
     const got = [];
     const ends = [];
     let session = 0;
-    const subscribe = (name) => ends.push(service.subscribe('com.t', () => got.push(name)));
+    const subscribe = (name, through = service) => ends.push(through.subscribe('com.t', () => got.push(name)));
     service.subscribe('com.t', () => got.push('outside'));
-    service.onSession(async () => {
+    service.onSession(async (setup) => {
       subscribe(`a${session}`);
       await setImmediate();
-      subscribe(`b${session}`);
+      subscribe(`b${session}`, where === 'a browser' ? setup : service);
     });
     service.onSession(() => subscribe(`c${session}`));
     for (session = 1; session <= 3; session++) {
@@ -57,13 +54,14 @@ for (const where of ['Node.js', 'a browser']) {
   });
 }
 
-for (const kind of ['plain', 'bound']) {
+for (const kind of ['different', 'equal']) {
   test(`in a browser, parts of a page that subscribe while a step waits keep their ${kind} handlers`, async (t) => {
     simulateBrowser(t);
     const { service, join } = await setUp(t);
     const got = [];
-    const page = { header: () => got.push('header'), chart: () => got.push('chart') };
-    const parts = Object.values(page).map((handler) => (kind === 'bound' ? handler.bind(page) : handler));
+    const parts = kind === 'equal'
+      ? ['header', 'chart'].map((name) => () => got.push(name))
+      : [() => got.push('header'), () => got.push('chart')];
     let finishStep;
     service.subscribe('com.t', () => {}); // keeps the topic subscribed
     service.onSession(() => new Promise((resolve) => (finishStep = resolve)));
@@ -80,14 +78,14 @@ for (const kind of ['plain', 'bound']) {
   });
 }
 
-test('in a browser, a step that has waited replaces its registration with any handler', async (t) => {
+test('in a browser, the setup replaces a registration after an await', async (t) => {
   simulateBrowser(t);
   const { service, join } = await setUp(t);
   const handlers = [() => 'user', () => 'admin'];
   let registered = 0;
-  service.onSession(async () => {
+  service.onSession(async (setup) => {
     await setImmediate();
-    register(service, 'com.role', handlers[registered]);
+    setup.register('com.role', handlers[registered]);
     registered++;
   });
   for (const session of [1, 2]) {
@@ -96,6 +94,39 @@ test('in a browser, a step that has waited replaces its registration with any ha
     await until(() => registered === session);
     peer.socket.terminate();
   }
+});
+
+test('only the setup replaces handlers after its step has returned', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  let runs = 0;
+  let subscribed = 0;
+  service.subscribe('com.t', () => {}); // keeps the topic subscribed
+  service.onSession(({ subscribe }) => {
+    const run = ++runs;
+    void setImmediate().then(() => {
+      subscribe('com.t', () => got.push(`setup ${run}`));
+      service.subscribe('com.t', () => got.push(`service ${run}`));
+      subscribed++;
+    });
+  });
+  let peer;
+  for (const session of [1, 2]) {
+    peer?.socket.terminate();
+    peer = await join();
+    await peer.acceptSubscription(5);
+    await until(() => subscribed === session);
+  }
+  assert.deepEqual(await receivers(service, peer, got), ['service 1', 'service 2', 'setup 2']);
+});
+
+test('a step without a required parameter gets no setup', async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  service.onSession((page = 1) => got.push(page));
+  await join();
+  await until(() => got.length > 0);
+  assert.deepEqual(got, [1]);
 });
 
 test('the new handler takes over the queue and the position', async (t) => {

@@ -1,11 +1,13 @@
 """Tests that subscriptions resume by default, and that the steps of on_session replace their earlier handlers."""
 
 import asyncio
+import contextvars
+import functools
 import sys
 import unittest
 from typing import Any
 
-from wamp_service import Subscription
+from wamp_service import Setup, Subscription
 
 from .router import (
     ERROR,
@@ -169,6 +171,41 @@ class StepsTest(RouterTest):
             for replaced in handles[1:4]:
                 replaced.unsubscribe()
         self.assertTrue(self.peer.inbox.empty())
+
+    async def test_only_the_setup_replaces_handlers_after_its_step_has_returned(self) -> None:
+        got: list[str] = []
+        runs: list[tuple[Setup, contextvars.Context]] = []
+
+        @self.service.on_session
+        async def step(setup: Setup) -> None:
+            runs.append((setup, contextvars.copy_context()))
+
+        self.service.subscribe("com.t")(lambda: got.append("outside"))
+        for session in range(3):
+            if session:
+                self.peer.drop()
+            await accept(await self.join())
+            await self.until(lambda session=session: len(runs) > session)  # type: ignore[misc]
+        registrations = {}
+        for run in 0, 2, 1:  # the third run overtakes the second one
+            setup, context = runs[run]
+            setup.subscribe("com.t")(functools.partial(got.append, f"setup {run}"))
+            registrations[run] = setup.register("com.p", functools.partial(int, run))
+            context.run(self.service.subscribe, "com.t")(functools.partial(got.append, f"context {run}"))
+        await self.peer.accept_registration()
+        await soon(registrations[2].ready())
+        self.peer.send(EVENT, 5, 1, {})
+        self.peer.send(INVOCATION, 1, 1, {})
+        self.assertEqual((await self.peer.expect(YIELD))[3], [2])
+        await self.until(lambda: len(got) >= 5)
+        self.assertEqual(sorted(got), ["context 0", "context 1", "context 2", "outside", "setup 2"])
+
+    async def test_step_without_a_required_parameter_gets_no_setup(self) -> None:
+        got: list[object] = []
+        self.service.on_session(lambda page=1: got.append(page))
+        self.service.on_session(functools.wraps(got.append)(lambda *args: got.append(args)))
+        await self.join()
+        await self.until(lambda: got == [1, ()])
 
     async def test_successor_takes_over_the_queue(self) -> None:
         got: list[tuple[int, int]] = []

@@ -8,6 +8,7 @@ const { platform } = require('./node/index');
  * @property {number} [term] the fencing token, in a procedure handler or job
  * @property {boolean} [inProcedure]
  * @property {JobScope} [job]
+ * @property {{readsStopping: boolean}} [main] in the main function of run
  * @property {{origin?: import('./steps').Origin}} [step] in a step of onSession; it has an origin until the step returns
  * @property {import('./traces').TraceOptions} [trace] the trace context that calls and publications inherit
  */

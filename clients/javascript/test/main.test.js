@@ -23,7 +23,7 @@ const signaled = 'process.kill(process.pid); while (!service.stopping) await sle
 for (const [name, work, status, logged] of [
   ['a call that found no router before the stop', 'await service.call("com.p", [], { timeout: 1 })', 1, /ERROR .*not_connected/],
   ['an error before the stop', 'throw new Error("no disk")', 1, /ERROR .*no disk/],
-  ['an error after a signal', `${signaled}; throw new Error("no disk")`, 143, /ERROR .*no disk/],
+  ['an error after a signal', `${signaled}; throw new Error("no disk")`, 1, /ERROR .*no disk/],
   ['a return after a signal', signaled, 0],
   ['an abort', 'await sleep(1, null, { signal: AbortSignal.abort() })', 0, /WARNING .*AbortError/],
   ['a call that the stop has ended', 'service.stop({ timeout: 0 }); await service.call("com.p")', 0],
@@ -50,6 +50,16 @@ for (const [name, main, signal, want] of [
     assert.match(log, new RegExp(`main was interrupted by ${signal}`));
   });
 }
+
+test('a main function that reads stopping gives the exit status 0, even if it never returns', async (t) => {
+  const { address } = await setUp(t);
+  const { status, log } = await runCode(address, `service.run(async () => {
+    await sleep(1);
+    while (!service.stopping) await new Promise(() => process.kill(process.pid));
+  });`);
+  assert.equal(status, 0, log);
+  assert.doesNotMatch(log, /interrupted/);
+});
 
 test('any error fails a script that ends with the stop', async (t) => {
   const { address } = await setUp(t);

@@ -9,7 +9,7 @@ from .test_threads import start_python
 # The placeholders in this script are the router's address and the body of main. The router never answers HELLO.
 SCRIPT = """
 import asyncio, contextlib, signal, sys
-from wamp_service import CallError, Service, _connection, _publications
+from wamp_service import CallError, Service, _connection, _main, _publications
 
 _connection._FINISHING_TIMEOUT = _publications.RETRY_TIME = 0.01
 service = Service("%s")
@@ -43,6 +43,10 @@ class ExitStatusTest(RouterTest):
     async def test_main_that_returns_at_the_stop_succeeds(self) -> None:
         await self.check(0, "while not service.stopping:", f"    {SIGTERM}", "    await asyncio.sleep(0.1)")
         await self.check(0, SIGTERM, "with contextlib.suppress(asyncio.CancelledError): await asyncio.sleep(600)")
+
+    async def test_main_that_reads_stopping_succeeds_however_long_it_pauses(self) -> None:
+        loop = ["while not service.stopping:", f"    {SIGTERM}", "    await asyncio.sleep(600)"]
+        self.assertNotIn("interrupted", await self.check(0, "_main._MAIN_WAIT = 0", *loop))
 
     async def test_script_that_loses_a_publication_fails(self) -> None:
         self.assertIn("cannot publish to com.t", await self.check(1, "service.publish_nowait('com.t')"))

@@ -24,7 +24,8 @@ class Program:
         self.task: asyncio.Task[Any] | None = None
         self.returned = False
         self.failed = False  # true if main has ended with an error that was only logged
-        self.expects_stop = False  # true once main has called stop or read stopping, so that it may end by itself
+        self.calls_stop = False  # true once main has called stop, so that it may end by itself
+        self.reads_stopping = False  # true once main has read stopping, so that a signal is its regular end
         self.failure: BaseException | None = None  # the exception that was being handled when main last called stop
         self._signaled = signaled
 
@@ -65,7 +66,7 @@ def note_stop(already_stopping: bool) -> None:
     error = sys.exc_info()[1]
     if not program:
         return
-    program.expects_stop = program.expects_stop or asyncio.current_task() is program.task
+    program.calls_stop = program.calls_stop or asyncio.current_task() is program.task
     if error and not (already_stopping and _is_not_connected(error)):
         program.failure = error
 
@@ -73,7 +74,7 @@ def note_stop(already_stopping: bool) -> None:
 def note_stopping_read() -> None:
     program = _current.get()
     if program:
-        program.expects_stop = True
+        program.reads_stopping = True
 
 
 def _is_not_connected(error: BaseException) -> bool:

@@ -63,7 +63,7 @@ async function* readEvents(uri, { match, resume, onGap, onPosition }, job, follo
       reading.position = position;
     },
     async handler(args, kwargs, event) {
-      if (!begun && event.details._position === undefined) await offerGap();
+      if (!begun && event.position === resume) await offerGap(); // the topic has no history
       begun = true;
       await offer({ event: { ...event, position: event.position ?? '', args, kwargs } });
       reading.position = event.position ?? '';

@@ -18,6 +18,21 @@ test("a handler's signal cancels its nested call", async (t) => {
   assert.doesNotMatch(log.join(), /failed/);
 });
 
+test("a handler's signal works through a Proxy and a derived object", async (t) => {
+  const { service, join } = await setUp(t);
+  const signals = [];
+  service.procedure('com.p', (args, kwargs, invocation) => {
+    signals.push(Object.create(invocation).signal, new Proxy(invocation, {}).signal);
+    return once(invocation.signal, 'abort');
+  });
+  const peer = await join();
+  await peer.acceptRegistration();
+  peer.send(INVOCATION, 1, 1, {});
+  await until(() => signals.length > 0);
+  peer.send(INTERRUPT, 1, {});
+  await until(() => signals.every((signal) => signal.aborted));
+});
+
 test('a signal ends a call that is not sent yet, and keeps no listener', async (t) => {
   const { service, join, welcome } = await setUp(t);
   const peer = await join();

@@ -33,7 +33,7 @@ test('whatever a handler throws or returns fails only its call', async (t) => {
     [() => Promise.reject(circular), 'wamp.error.runtime_error'],
     [() => Promise.reject(), 'wamp.error.runtime_error'],
     [() => Promise.reject(new ApplicationError('no URI')), 'wamp.error.runtime_error'],
-    [() => Promise.reject(new ApplicationError('com.own', [circular])), 'wamp.error.invalid_payload'],
+    [() => Promise.reject(new ApplicationError('com.own', [circular])), 'com.own'],
     [() => circular, 'wamp.error.invalid_payload'],
     [function* () { yield NaN; }, 'wamp.error.invalid_payload'],
     [() => 'x'.repeat(16 << 20), 'wamp.error.payload_size_exceeded'],

@@ -91,10 +91,10 @@ const USES = {
 };
 
 for (const [state, use] of Object.entries(USES)) {
-  test(`a stream of Node.js that ${state} fails a plain call, and is left alone`, async (t) => {
+  test(`a stream of Node.js that ${state} gives a plain call no result, and is left alone`, async (t) => {
     const feed = use(Object.assign(new PassThrough(), { name: 'feed' }));
     const { destroyed } = feed;
-    await assert.rejects(serve(t, () => feed).call('com.p', [], { timeout: 60_000 }), /invalid_payload.*in use.*yield\*/);
+    assert.equal(await serve(t, () => feed).call('com.p', [], { timeout: 60_000 }), null);
     assert.equal(feed.destroyed, destroyed);
   });
 }

@@ -24,6 +24,15 @@ for (const options of [{}, { resume: null }]) {
   });
 }
 
+test("an event's position is not among its details", async (t) => {
+  const { service, join } = await setUp(t);
+  const got = [];
+  service.subscribe('com.t', (_args, _kwargs, { position, details }) => got.push(position, details));
+  await (await join()).acceptSubscription(5, [{ _position: '1', _request_id: 'r' }, 'a']);
+  await until(() => got.length > 0);
+  assert.deepEqual(got, ['1', { _request_id: 'r' }]);
+});
+
 test('an event of a topic without a history has no position', async (t) => {
   const { service, join } = await setUp(t);
   const got = [];

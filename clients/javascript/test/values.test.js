@@ -57,16 +57,17 @@ test('a result or error that would arrive changed fails its call', async (t) => 
   const answers = [
     ['result.average: NaN is not a finite number', () => ({ average: NaN })],
     ['result: a function cannot be sent', () => () => {}],
-    ['kwargs.why: a value of type Error cannot be sent', () => Promise.reject(new ApplicationError('com.no', [], { why: new Error() }))],
+    ['kwargs.why: a value of type Error cannot be sent',
+      () => Promise.reject(new ApplicationError('com.no', [], { why: new Error() })), 'com.no'],
     ['the arguments are not an array', () => new Result({ id: 1 })],
   ];
   service.procedure('com.p', ([i]) => answers[i][1]());
   const peer = await join();
   await peer.acceptRegistration();
-  for (const [i, [reason]] of answers.entries()) {
+  for (const [i, [reason, , want = 'wamp.error.invalid_payload']] of answers.entries()) {
     peer.send(INVOCATION, 1, 1, {}, [i]);
     const [, , , , uri, args] = await peer.expect(ERROR);
-    assert.deepEqual([uri, args], ['wamp.error.invalid_payload', [`the answer of com.p cannot be sent: ${reason}`]]);
+    assert.deepEqual([uri, args], [want, [`the answer of com.p cannot be sent: ${reason}`]]);
   }
 });
 
@@ -234,7 +235,7 @@ test('an answer whose arguments would end the session fails only its call', asyn
   await Promise.all([service.session.register('com.guest', guest), peer.acceptRegistration(2)]);
   for (const [registration, argument] of [...answers.map((_, i) => [1, i]), [2, false]]) {
     peer.send(INVOCATION, 1, registration, {}, [argument]);
-    assert.equal((await peer.expect(ERROR))[4], 'wamp.error.invalid_payload');
+    assert.equal((await peer.expect(ERROR))[4], registration === 1 && argument < 2 ? 'com.invalid' : 'wamp.error.invalid_payload');
   }
   peer.send(INVOCATION, 2, 2, { receive_progress: true }, [true]);
   await peer.expect(ERROR);

@@ -32,6 +32,14 @@ class ResumeTest(RouterTest):
             self.peer.drop()
         return await accept(await self.join())
 
+    async def test_position_is_not_among_the_details(self) -> None:
+        got: list[object] = []
+        self.service.subscribe("com.t")(lambda: got.extend([self.service.event.position, self.service.event.details]))
+        await self.reconnect()
+        self.peer.send(EVENT, 5, 1, {"_position": "a", "_request_id": "r"})
+        await self.until(lambda: got)
+        self.assertEqual(got, ["a", {"_request_id": "r"}])
+
     async def test_default_resumes(self) -> None:
         got: list[object] = []
         self.service.subscribe("com.t", on_gap=lambda: got.append("gap"))(got.append)

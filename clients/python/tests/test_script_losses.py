@@ -129,6 +129,14 @@ class InThreadTest(RouterTest):
         stop = "service.from_thread(service.stop())"
         await self.check(0, "lose()", stop, "if os.fork(): os._exit(os.waitstatus_to_exitcode(os.wait()[1]))")
 
+    async def test_forked_child_of_multiprocessing_finishes_its_publications(self) -> None:
+        """The router accepts no publication, so a child that waits for one reports its loss."""
+        publish = "lambda: service.publish_nowait('com.t')"
+        for target in publish, f"lambda: (fail(), threading.Timer(0.05, {publish}).start())":
+            child = f"child = multiprocessing.get_context('fork').Process(target={target})"
+            lines = ["import multiprocessing, threading", child, "child.start()", "child.join()"]
+            await self.check(1, *lines, "sys.exit(child.exitcode)")
+
 
 class FullQueueTest(RouterTest):
     async def overflow(self, has_on_gap: bool) -> "asyncio.Task[None]":

@@ -9,7 +9,7 @@ import unittest
 from collections.abc import Iterable, Iterator
 from typing import Any, Literal
 
-from wamp_service import CallError, Service
+from wamp_service import ApplicationError, CallError, Service
 from wamp_service.testing import TestClient
 
 
@@ -60,6 +60,17 @@ class UnsendableTest(unittest.IsolatedAsyncioTestCase):
             await self.check(lambda: [None, Bound.NONE], "[1]: Infinity is not a finite number")
             await self.check(lambda: [Float64("nan")], "[0]: NaN is not a finite number")
             await self.check(lambda: cycle, "[0]: the value contains itself")
+
+    async def test_application_error_keeps_its_uri(self) -> None:
+        service = Service(serializer=self.serializer)
+
+        @service.procedure("com.p")
+        async def fail() -> None:
+            raise ApplicationError("com.sold_out", math.nan)
+
+        async with TestClient(service) as client:
+            with self.assertLogs("wamp_service"), self.assertRaisesRegex(CallError, r"^com.sold_out: .*args\[0\]: NaN"):
+                await client.call("com.p")
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
     async def test_number_in_a_model_does_not_become_null(self) -> None:

@@ -29,7 +29,11 @@ class _Failure:
         self._any_error = Exception
 
     def __del__(self) -> None:
-        if not self._is_finalizing() or self._getpid() != self._process:
+        if self._is_finalizing():
+            self.exit()
+
+    def exit(self) -> None:
+        if self._getpid() != self._process:
             return
         try:
             self._collect()
@@ -52,3 +56,9 @@ def fail_at_exit(reason: str) -> None:
     """Makes 1 the exit status of this process, in place of any other. A process that it forks is not affected."""
     # A name with a leading underscore would be cleared before the other attributes of sys.
     vars(sys)["wamp_service_failure"] = _Failure(reason)
+
+
+def exit_if_failed() -> None:
+    """Ends the process now if it has called fail_at_exit. A forked child of multiprocessing is never finalized."""
+    if failure := vars(sys).get("wamp_service_failure"):
+        failure.exit()

@@ -5,11 +5,13 @@ import dataclasses
 import functools
 import importlib.util
 import itertools
+import sys
 import unittest
+from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, Any, Generic, NamedTuple, NewType, Optional, Protocol, TypedDict, TypeVar
 
-from wamp_service import Service
+from wamp_service import CallError, Service
 from wamp_service.testing import TestClient
 
 T = TypeVar("T")
@@ -46,6 +48,18 @@ class Page(Generic[T]):
 @dataclasses.dataclass
 class UserPage(Page[User]):
     pass
+
+
+@dataclasses.dataclass
+class Order:
+    id: int
+    status: str
+    notes: list[str] = dataclasses.field(default_factory=list)
+
+
+class Partial(TypedDict, total=False):
+    name: str
+    age: int
 
 
 class Row(TypedDict):
@@ -97,6 +111,66 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             with self.subTest(annotation=annotation, value=value):
                 self.assertEqual(await answer(annotation, value), want)
 
+    async def check_fails(self, fault: str, *cases: tuple[Any, Any]) -> None:
+        for annotation, value in cases:
+            subtest = self.subTest(annotation=annotation, value=value)
+            with subtest, self.assertLogs("wamp_service"), self.assertRaisesRegex(CallError, f"payload.*{fault}"):
+                await answer(annotation, value)
+
+    async def test_dictionary_that_would_lose_keys_needs_all_required_fields(self) -> None:
+        envelope = {"status": "ok", "data": {"id": 7}}
+        await self.check_fails(
+            "is no Order: it lacks id",
+            (Order, envelope),
+            (list[Order], [envelope]),
+            (Order | User, envelope),
+        )
+        await self.check_fails("is no Team: it lacks teams", (Team, {"lead": PUBLIC, "error": "none"}))
+        await self.check(
+            (Order, {"status": "ok"}, {"status": "ok"}),
+            (Order, {"id": 7, "status": "ok", "secret": "s"}, {"id": 7, "status": "ok"}),
+            (Order | dict[str, Any], envelope, envelope),
+            (Partial, WHOLE, PUBLIC),
+        )
+
+    async def test_fields_under_an_annotation_that_cannot_be_resolved_fail_the_call(self) -> None:
+        await self.check_fails(
+            "cannot resolve the annotation",
+            ("Imported", WHOLE),
+            ("Imported", ANN),
+            ("Imported", [WHOLE]),
+            ("User | Imported", WHOLE),
+            ("dict[str, Imported]", {"a": WHOLE}),
+            ("any text", ANN),
+        )
+        await self.check(("Imported", 7, 7), ("Imported | None", None, None), ("defaultdict", defaultdict(int, a=1), {"a": 1}))
+
+    @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
+    async def test_excluded_fields_are_never_sent(self) -> None:
+        import pydantic
+        import typing_extensions
+
+        hidden = Annotated[str, pydantic.Field(exclude=True)]
+        typed_dict: Any = typing_extensions.TypedDict
+
+        class Account(pydantic.BaseModel, extra="allow"):
+            name: str
+            secret: str = pydantic.Field(exclude=True)
+
+        class Showing(Account):
+            secret: str
+
+        plain = dataclasses.make_dataclass("Plain", [("name", str), ("secret", hidden)])
+        await self.check(
+            (Account, WHOLE, PUBLIC),
+            (Account, Showing(**WHOLE), PUBLIC),
+            (Account, Unrelated(), PUBLIC),
+            (Account | Order, WHOLE, PUBLIC),
+            (plain, plain(**WHOLE), PUBLIC),
+            (typed_dict("Typed", {"name": str, "secret": hidden}), WHOLE, PUBLIC),
+            (typed_dict("Late", {"name": str, "age": "NotRequired[int]"}) if sys.version_info >= (3, 11) else User, WHOLE, PUBLIC),
+        )
+
     async def test_undeclared_fields_are_dropped_at_any_depth(self) -> None:
         await self.check(
             (User, ANN, PUBLIC),
@@ -128,7 +202,6 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (list, [ANN], [WHOLE]),
             (Page, Page([ANN]), {"rows": [WHOLE]}),
             (User, {"data": 1}, {"data": 1}),
-            ("any text", ANN, WHOLE),
         )
 
     async def test_value_of_another_member_of_a_union_stays_whole(self) -> None:
@@ -140,9 +213,8 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (User | Named, Device(), WHOLE),
             (User | Entity, Device(), WHOLE),
             (User | Entity, Unrelated(), PUBLIC),
-            ("User | Imported", WHOLE, WHOLE),
             ("User | Imported", ANN, PUBLIC),
-            ("list[User] | Imported", [WHOLE, ANN], [WHOLE, PUBLIC]),
+            ("list[User] | Imported", [ANN], [PUBLIC]),
         )
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")

@@ -1,6 +1,7 @@
 """Removes from a result the fields that the handler's return annotation does not declare.
 
-It validates nothing, and needs no pydantic. A value that does not resemble its annotation is left alone.
+It validates nothing, and needs no pydantic. A value that has nothing in common with its annotation is left alone.
+If it is unclear which fields are meant to be sent, the call fails.
 """
 
 import builtins
@@ -15,7 +16,9 @@ from collections import ChainMap
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
+from ._errors import INVALID_PAYLOAD, PayloadError, UnsendableError
 from ._models import SCALARS, dump, has_own_dump, is_model
+from ._options import entries
 
 # The forms that only qualify their first argument.
 _QUALIFIERS = ("Annotated", "Final", "NotRequired", "ReadOnly", "Required")
@@ -97,8 +100,19 @@ class _Hint:
         variables = {variable.__name__: variable for variable in self.variables}
         try:
             return eval(source, {}, _Names(variables, self.names, vars(builtins), vars(collections.abc), vars(typing)))
-        except Exception:  # Python allows any text as an annotation
-            return Any
+        except Exception:
+            return _Unresolved(source, (), {})
+
+    def marks(self) -> Iterator[Any]:
+        """Yields the names of the qualifiers around the annotation, such as NotRequired, and Annotated's metadata."""
+        annotation = getattr(self.annotation, "__forward_arg__", self.annotation)
+        if isinstance(annotation, str):
+            annotation = self._evaluate(annotation)
+        name = getattr(typing.get_origin(annotation), "__name__", None)
+        if name in _QUALIFIERS:
+            yield name
+            yield from getattr(annotation, "__metadata__", ())
+            yield from self.beside(typing.get_args(annotation)[0]).marks()
 
 
 class Shape:
@@ -113,7 +127,7 @@ class Shape:
         self._records = [
             _Record(each) if each.arguments or each.is_polymorphic else _plain_record(each.kind) for each in records
         ]
-        # An unresolved name may be a TypedDict or an alias, so it is an alternative for each part of a value too.
+        # An unresolved name may be an alias of a list, so it is an alternative for the items too.
         self._unresolved = [member for member in self._classes if isinstance(member.kind, _Unresolved)]
         others = [member for member in self._classes if not _has_fields(member.kind)]
         self._mappings = [member for member in others if issubclass(member.kind, Mapping)]
@@ -130,7 +144,7 @@ class Shape:
     def items(self) -> "Shape":
         """The shape of the items of a list or stream."""
         hints = [hint for member in self._sequences for hint in _item_hints(member)]
-        return Shape(hints + self._unresolved if hints else [])
+        return Shape(hints + self._unresolved)
 
     @functools.cached_property
     def _positions(self) -> "list[Shape]":
@@ -155,6 +169,8 @@ class Shape:
             if _may_be_dump_of(value, source):
                 return value if type(source) in self._models else self._restrict_object(value, source)
             source = None
+        if self._unresolved and self._is_named(kind) and not self._record_of(kind):
+            return value
         if isinstance(value, list | tuple):
             return self._restrict_sequence(value, source)
         if isinstance(value, dict):
@@ -192,6 +208,14 @@ class Shape:
 
     def _restrict_dict(self, value: dict[Any, Any], source: Any) -> Any:
         """Keeps what any of the likeliest alternatives declares, since a dictionary does not name its class."""
+        if self._unresolved and value and not self._mappings:
+            name = self._unresolved[0].kind.__name__
+            raise PayloadError(INVALID_PAYLOAD, f"result: cannot resolve the annotation {name}; import it at run time")
+        if type(value) is not dict:
+            try:
+                value = dict(entries(value))
+            except UnsendableError as error:
+                raise PayloadError(INVALID_PAYLOAD, f"result: {error}") from None
         shared = {record: count for record in self._records if (count := record.shared_keys(value))}
         most = max(shared.values(), default=0)
         records = [record for record, count in shared.items() if count == most or record.allows_extra]
@@ -202,17 +226,26 @@ class Shape:
             sources = _sources_of(value, source)
             return {key: values.restrict(item, sources.get(key)) for key, item in value.items()}
         sources = _sources_of(value, source)
-        if len(records) == 1 and not self._mappings and not self._unresolved:
-            return records[0].restrict_dict(value, sources)
-        shapes = {key: self._entry_shape(tuple((each, each.keys.get(key)) for each in records)) for key in value}
-        return {key: shape.restrict(value[key], sources.get(key)) for key, shape in shapes.items() if shape}
+        if len(records) == 1 and not self._mappings:
+            kept = records[0].restrict_dict(value, sources)
+        else:
+            shapes = {key: self._entry_shape(tuple((each, each.keys.get(key)) for each in records)) for key in value}
+            kept = {key: shape.restrict(value[key], sources.get(key)) for key, shape in shapes.items() if shape}
+        # A dictionary of another kind, such as an envelope, can share a key by chance. Its rest would mislead.
+        if len(kept) < len(value) and all(record.missing(value) for record in records):
+            fault = f"is no {records[0].kind.__name__}: it lacks {min(records[0].missing(value))}, and has other keys"
+            raise PayloadError(INVALID_PAYLOAD, f"result: a dictionary {fault}")
+        return kept
+
+    def _is_named(self, kind: type) -> bool:
+        """Reports whether an unresolved name is that of kind, or of one of its bases."""
+        return any(each.kind.__name__ == base.__name__ for each in self._unresolved for base in kind.__mro__)
 
     def _entry_shape(self, fields: "tuple[tuple[_Record, str | None], ...]") -> "Shape | None":
         """Returns the shape of a dictionary's entry, or None if it is undeclared. fields has its name in each class."""
         if fields not in self._entries:
-            hints = [record.hint_of(name) for record, name in fields if name or record.allows_extra]
+            hints = [record.hint_of(name) for record, name in fields if record.sends(name)]
             hints += [each.arguments[-1] if each.arguments else each.beside(Any) for each in self._mappings]
-            hints += self._unresolved
             self._entries[fields] = Shape(hints) if hints else None
         return self._entries[fields]
 
@@ -249,6 +282,33 @@ class _Record:
     def _shapes(self) -> dict[str, Shape]:
         return {name: Shape([hint]) for name, hint in _field_hints(self._hint).items()}
 
+    @functools.cached_property
+    def _marks(self) -> dict[str, list[Any]]:
+        """Maps each field to its marks, and to the objects that describe it for pydantic or dataclasses."""
+        described = {**getattr(self.kind, "__dataclass_fields__", {}), **self._model_fields}
+        return {
+            name: [*hint.marks(), described.get(name), getattr(described.get(name), "default", None)]
+            for name, hint in _field_hints(self._hint).items()
+            if name in self.keys
+        }
+
+    @functools.cached_property
+    def _excluded(self) -> set[str]:
+        return {name for name, marks in self._marks.items() if any(_is_exclusion(mark) for mark in marks)}
+
+    @functools.cached_property
+    def _required(self) -> set[str]:
+        optional = {name for name, marks in self._marks.items() if any(_is_optional(mark) for mark in marks)}
+        return self._marks.keys() - optional - self._excluded - getattr(self.kind, "__optional_keys__", set())
+
+    def sends(self, name: str | None) -> bool:
+        """Reports whether a field is sent. name is None for a key that no field has."""
+        return name not in self._excluded if name else self.allows_extra
+
+    def missing(self, value: dict[Any, Any]) -> set[str]:
+        """Returns the required fields that value lacks."""
+        return self._required.difference(map(self.keys.get, value))
+
     def hint_of(self, name: str | None) -> _Hint:
         """Returns the annotation of a field. It is Any for a computed or extra one."""
         return _field_hints(self._hint).get(name or "") or self._hint.beside(Any)
@@ -261,10 +321,8 @@ class _Record:
         kept = {}
         for key, item in value.items():
             name = self.keys.get(key)
-            if name in self._shapes:
-                kept[key] = self._shapes[name].restrict(item, sources.get(key))
-            elif name or self.allows_extra:
-                kept[key] = item
+            if self.sends(name):
+                kept[key] = self._shapes[name].restrict(item, sources.get(key)) if name in self._shapes else item
         return kept
 
     def restrict_object(self, written: dict[Any, Any], source: Any) -> dict[Any, Any]:
@@ -276,6 +334,8 @@ class _Record:
         kept = {}
         for key, item in written.items():
             name = keys.get(key)
+            if (name or self.keys.get(key)) in self._excluded:
+                continue
             if name is None:
                 if self.allows_extra or (self._writes_own_keys and key not in extra):
                     kept[key] = item
@@ -299,6 +359,17 @@ class _Record:
         variables = getattr(field.annotation, "__parameters__", ())
         is_generic = bool(variables) or isinstance(field.annotation, typing.TypeVar)
         return not (is_generic and self._hint.arguments)
+
+
+def _is_exclusion(mark: Any) -> bool:
+    return getattr(mark, "exclude", None) is True
+
+
+def _is_optional(mark: Any) -> bool:
+    if isinstance(mark, dataclasses.Field):
+        return not (mark.default is dataclasses.MISSING and mark.default_factory is dataclasses.MISSING)
+    # A FieldInfo has is_required.
+    return not mark.is_required() if hasattr(mark, "is_required") else isinstance(mark, str) and mark == "NotRequired"
 
 
 def _may_be_dump_of(written: Any, source: Any) -> bool:

@@ -130,7 +130,8 @@ var valueWays = map[string]string{"argument": "args[1]", "event": "args[1]", "re
 // A value arrives as it was sent, or its request fails with an error that names the place in the value.
 //
 // Each peer runs programs/values*, which reads the values from the file VALUES. After a line of input, it exchanges each value in each
-// way with each peer in PEERS. It prints "arrived" or "failed" with the id FROM/TO/WAY/INDEX, and then "done".
+// way with each peer in PEERS. It prints "arrived" or "failed" with the id FROM/TO/WAY/INDEX, and then "done". In Python,
+// a thread keeps replacing the parts of the values meanwhile.
 func TestValuesArriveAsSent(t *testing.T) {
 	t.Parallel()
 	samples := fixedSamples()

@@ -1,6 +1,8 @@
 """Tests that a value that cannot arrive unchanged fails its request, with its place in the error."""
 
 import dataclasses
+import datetime
+import decimal
 import enum
 import importlib.util
 import math
@@ -24,6 +26,19 @@ class Bound(enum.Enum):
 
 class Float64(float):  # as in NumPy
     pass
+
+
+class NaT(datetime.datetime):  # as in pandas
+    def __ne__(self, _: object) -> bool:
+        return True
+
+
+class Form(dict[str, Any]):  # as in Flask
+    def items(self) -> Any:
+        return [(key, values[0]) for key, values in super().items()]
+
+    def getlist(self, key: str) -> Any:
+        return self[key]
 
 
 class UnsendableTest(unittest.IsolatedAsyncioTestCase):
@@ -59,7 +74,16 @@ class UnsendableTest(unittest.IsolatedAsyncioTestCase):
             await self.check(lambda: [{1: "a", "1": "b"}], "[0]: two keys would arrive as the same string")
             await self.check(lambda: [None, Bound.NONE], "[1]: Infinity is not a finite number")
             await self.check(lambda: [Float64("nan")], "[0]: NaN is not a finite number")
+            await self.check(lambda: [decimal.Decimal("sNaN")], "[0]: NaN is not a finite number")
+            await self.check(lambda: [decimal.Decimal("-Inf")], "[0]: -Infinity is not a finite number")
+            await self.check(lambda: [NaT(1, 1, 1)], "[0]: a NaT is not a time")
+            await self.check(lambda: [Form(a=[1], b=[1, 2])], "[0]: a Form with a repeated field cannot be sent")
+            await self.check(lambda: re.compile(""), ": a value of type re.Pattern cannot be sent")
             await self.check(lambda: cycle, "[0]: the value contains itself")
+
+    async def test_form_with_a_repeated_field_is_refused_as_keyword_arguments(self) -> None:
+        with self.assertRaisesRegex(TypeError, "a Form with a repeated field"):
+            await Service().call("com.p", kwargs=Form(b=[1, 2]))
 
     async def test_application_error_keeps_its_uri(self) -> None:
         service = Service(serializer=self.serializer)

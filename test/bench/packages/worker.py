@@ -151,7 +151,10 @@ async def main() -> None:
         for _ in range(count):
             await call()
 
-    while line := await asyncio.to_thread(sys.stdin.readline):
+    # A thread for the input would make this a program with threads, whose values the package has to protect.
+    lines = asyncio.StreamReader()
+    await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
+    while line := await lines.readline():
         count = int(line) // IN_FLIGHT
         received = 0
         if TASK["kind"] == "event":

@@ -1,11 +1,14 @@
 """Exchanges values with its peers, and describes those that arrive. See ../values_test.go."""
 
 import asyncio
+import copy
 import dataclasses
 import decimal
 import json
 import os
 import sys
+import threading
+import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -67,6 +70,25 @@ def describe_scalar(value: Any) -> tuple[str, str]:
 
 
 values = [build(tree) for tree in json.loads(Path(os.environ["VALUES"]).read_bytes())]
+latest: list[Any] = [None]  # holds the value that was sent last
+
+
+def value_at(i: int) -> Any:
+    latest[0] = values[i]
+    return values[i]
+
+
+def keep_changing() -> None:
+    """Replaces the parts of the value that is being sent with equal ones, which frees those that an encoder reads."""
+    while True:
+        time.sleep(0.002)
+        value = latest[0]
+        if isinstance(value, list):
+            value[:] = copy.deepcopy(value)
+        elif isinstance(value, dict):
+            value.update(copy.deepcopy(value))
+        elif dataclasses.is_dataclass(value):
+            vars(value).update(copy.deepcopy(vars(value)))
 
 
 async def take(id: str, value: Any) -> None:
@@ -79,12 +101,12 @@ service.procedure(f"com.values.{me}.take")(take)
 
 @service.procedure(f"com.values.{me}.give")
 async def give(i: int) -> Any:
-    return values[i]
+    return value_at(i)
 
 
 @service.procedure(f"com.values.{me}.stream")
 async def stream(i: int) -> AsyncIterator[Any]:
-    yield values[i]
+    yield value_at(i)
 
 
 @contextmanager
@@ -100,9 +122,9 @@ def attempt(id: str) -> Iterator[str]:
 async def exchange(peer: str, i: int) -> None:
     prefix = f"com.values.{peer}"
     with attempt(f"{me}/{peer}/argument/{i}") as id:
-        await service.call(f"{prefix}.take", id, values[i])
+        await service.call(f"{prefix}.take", id, value_at(i))
     with attempt(f"{me}/{peer}/event/{i}") as id:
-        await service.publish(f"{prefix}.event", id, values[i], PublishOptions(exclude_me=False))
+        await service.publish(f"{prefix}.event", id, value_at(i), PublishOptions(exclude_me=False))
     with attempt(f"{peer}/{me}/result/{i}") as id:
         await take(id, await service.call(f"{prefix}.give", i))
     with attempt(f"{peer}/{me}/item/{i}") as id:
@@ -114,6 +136,7 @@ async def main() -> None:
     await service.ready()
     emit("ready")
     await asyncio.to_thread(sys.stdin.readline)
+    threading.Thread(target=keep_changing, daemon=True).start()
     for peer in os.environ["PEERS"].split(","):
         for i in range(len(values)):
             await exchange(peer, i)

@@ -1,0 +1,111 @@
+"""Tests that a value which another thread changes arrives as a value or fails. FIRST and SEEDS choose the values.
+
+The values are encoded in a process of their own, because the fault is a crash.
+"""
+
+import collections
+import dataclasses
+import datetime
+import enum
+import math
+import random
+import subprocess
+import sys
+import threading
+import unittest
+from typing import Any
+from unittest import mock
+
+from wamp_service._errors import PayloadError
+from wamp_service._json import JSON
+
+from .test_serializers import MSGPACK, VALUES, Row, received, without_native_libraries
+from .test_values import FIRST, SEEDS
+
+
+class State(enum.Enum):
+    OPEN = "open"
+
+
+@dataclasses.dataclass
+class Point:
+    x: int = 1
+
+
+class Rows(list[Any]):
+    pass
+
+
+# Each item that a container holds, with the value that arrives. NaN must never arrive, and least of all as None.
+ITEMS: list[tuple[Any, Any]] = [
+    (7, 7),
+    (State.OPEN, "open"),
+    (Point(), {"x": 1}),
+    (b"a", b"a"),
+    (datetime.date(2026, 1, 2), "2026-01-02"),
+]
+# Functions that put a container into a value, each with the function that finds it in what arrives.
+WRAPPERS: list[tuple[Any, Any]] = [
+    (lambda shared: shared, lambda got: got),
+    (lambda shared: {1: (shared,)}, lambda got: got["1"][0]),
+    (lambda shared: Row(shared), lambda got: got["_id"]),
+    (lambda shared: collections.OrderedDict(a=shared), lambda got: got["a"]),
+]
+
+
+def check_while_changing(seed: int) -> None:
+    rng = random.Random(seed)
+    item, want = rng.choice(ITEMS)
+    wrap, unwrap = rng.choice(WRAPPERS)
+    shared = rng.choice([list, list, Rows, dict])()
+    contents = [[item] * rng.randrange(2000) + rng.choice([[], [], [math.nan]]) for _ in range(4)]
+    if isinstance(shared, dict):
+        contents = [{str(index): each for index, each in enumerate(items)} for items in contents]  # type: ignore[misc]
+    fill = shared.update if isinstance(shared, dict) else shared.extend
+    done = threading.Event()
+
+    def change() -> None:
+        while not done.is_set():
+            for items in contents:
+                shared.clear()
+                fill(items)
+                done.wait(0.00001)
+
+    fill(contents[0])
+    changer = threading.Thread(target=change)
+    changer.start()
+    try:
+        for codec in JSON, MSGPACK:
+            try:
+                got = unwrap(received(codec, wrap(shared)))
+            except PayloadError:
+                continue
+            for each in got.values() if isinstance(got, dict) else got:
+                assert each == want, f"{each!r} has arrived in {codec.name}"
+    finally:
+        done.set()
+        changer.join()
+
+
+def main() -> None:
+    sys.setswitchinterval(0.00001)
+    for seed in range(FIRST, FIRST + SEEDS):
+        print(f"FIRST={seed} SEEDS=1", flush=True)
+        check_while_changing(seed)
+        if seed % 4 == 0:
+            with without_native_libraries():
+                check_while_changing(seed)
+
+
+class SharedValuesTest(unittest.TestCase):
+    def test_generated_values_that_a_thread_changes(self) -> None:
+        command = [sys.executable, "-B", "-X", "dev", "-c", f"import {__name__} as test; test.main()"]
+        ended = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual(ended.returncode, 0, f"{ended.stdout.splitlines()[-1:]}: {ended.stderr}")
+
+    def test_values_arrive_alike_with_and_without_threads(self) -> None:
+        for count in 1, 2:
+            with mock.patch("threading.active_count", return_value=count):
+                for codec in JSON, MSGPACK:
+                    for sent, want in VALUES:
+                        self.assertEqual(repr(received(codec, sent)), repr(want))

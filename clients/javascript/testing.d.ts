@@ -1,5 +1,8 @@
 /** Tests the handlers and jobs of a Service in the process, without a router. */
 import type { CallOptions, Handler, Kwargs, Lease, PublishOptions, Service } from './index.js';
+import type {
+  AnswerOf, AnyService, AnyUri, HandlerArgs, ItemOf, Publication, Request, ResultOf, ReturnOf, SignatureOf, TopicOf,
+} from './signatures.js';
 
 /** A disclosed caller or publisher. */
 export interface Identity {
@@ -68,26 +71,43 @@ export interface TestClientOptions {
   serviceAttributes?: Record<string, string>;
 }
 
-/** Simulates the routers for a Service under test. Values are encoded and checked as for a real call. */
-export class TestClient {
+/**
+ * Simulates the routers for a Service under test. Values are encoded and checked as for a real call. The client has the Api of its
+ * Service. To send what that Api refuses, create a `TestClient<any>`.
+ */
+// @ts-ignore: as for Service
+export class TestClient<out Api = any> {
   /** The Service must have its procedures and jobs, and must not be started. */
-  constructor(service: Service<any>, options?: TestClientOptions);
+  constructor(service: AnyService<Api>, options?: TestClientOptions);
   /** The events that the Service has published, oldest first. */
   readonly published: Published[];
   /** The value of `Service.active`, which is true at first. Setting it does not affect calls and jobs. */
   active: boolean;
 
   /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */
-  standIn(uri: string, handler: Handler, options?: StandInOptions): void;
+  standIn(uri: AnyUri<Api>, handler: Handler, options?: StandInOptions): void;
+  standIn<Name extends keyof Api & string>(
+    uri: Name,
+    handler: Handler<HandlerArgs<SignatureOf<Api, Name>, undefined>, Kwargs, AnswerOf<ReturnOf<SignatureOf<Api, Name>>>> & Function,
+    options?: StandInOptions,
+  ): void;
   /** Calls a handler of the Service, or rejects with CallError. */
-  call<T = any>(uri: string, args?: readonly any[], options?: TestCallOptions): Promise<T>;
+  call<T = any>(uri: AnyUri<Api>, args?: readonly any[], options?: TestCallOptions): Promise<T>;
+  call<Name extends keyof Api & string>(
+    uri: Name,
+    ...request: Request<SignatureOf<Api, Name>, TestCallOptions>
+  ): Promise<ResultOf<ReturnOf<SignatureOf<Api, Name>>>>;
   /** Reads a stream of the Service, like `Service.stream`. */
-  stream<T = any>(uri: string, args?: readonly any[], options?: TestCallOptions): AsyncGenerator<T, void>;
+  stream<T = any>(uri: AnyUri<Api>, args?: readonly any[], options?: TestCallOptions): AsyncGenerator<T, void>;
+  stream<Name extends keyof Api & string>(
+    uri: Name,
+    ...request: Request<SignatureOf<Api, Name>, TestCallOptions>
+  ): AsyncGenerator<ItemOf<ReturnOf<SignatureOf<Api, Name>>>, void>;
   /**
    * Passes an event to the Service's handlers and reading jobs, and waits for them. It resolves with the event's position,
    * or rejects with the error of a handler.
    */
-  deliver(topic: string, args?: readonly any[], options?: DeliverOptions): Promise<string>;
+  deliver<Topic extends TopicOf<Api>>(topic: Topic, ...event: Publication<Api, Topic, DeliverOptions>): Promise<string>;
   /** With realistic: waits for the steps of onSession and for the Service's own events. It rejects with their errors. */
   settle(): Promise<void>;
   /** Starts the jobs. The default term is 1. */

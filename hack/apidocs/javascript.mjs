@@ -35,19 +35,29 @@ function genericName(member) {
 }
 
 /**
+ * Returns the text of a type for an Api without topics.
+ * @param {SomeType | undefined} type
+ */
+function withoutTopics(type) {
+  return String(type).replace('TopicOf<Api>', 'string').replace('EventArgs<Api, Topic, Args>', 'Args');
+}
+
+/**
  * Returns the signature of an overload, without the type tricks that exist only to keep overriding methods compiling.
  * @param {SignatureReflection} overload
  */
 function signature(overload) {
   const usable = (overload.parameters ?? []).filter((parameter) => String(parameter.type) !== 'never[]');
-  const parameters = usable.map((parameter) => {
+  const parameters = usable.flatMap((parameter) => {
+    const options = /^Publication<Api, Topic, (\w+)>$/.exec(String(parameter.type))?.[1];
+    if (options) return ['args?: readonly any[]', `options?: ${options}`];
     const constraint = overload.typeParameters?.find(({ name }) => name === String(parameter.type))?.type;
-    const type = String(constraint ?? parameter.type).replace(' & Function', '');
+    const type = withoutTopics(constraint ?? parameter.type).replace(' & Function', '');
     return `${parameter.flags.isRest ? '...' : ''}${parameter.name}${parameter.flags.isOptional ? '?' : ''}: ${type}`;
   });
   const constructs = overload.kindOf(ReflectionKind.ConstructorSignature);
   const start = constructs ? `new ${overload.name}` : overload.name;
-  const end = constructs ? '' : `: ${overload.type}`;
+  const end = constructs ? '' : `: ${withoutTopics(overload.type)}`;
   const line = `${start}(${parameters.join(', ')})${end}`;
   return line.length <= LINE_LENGTH ? line : `${start}(\n  ${parameters.join(',\n  ')},\n)${end}`;
 }
@@ -58,7 +68,7 @@ function signature(overload) {
  */
 function signatures(member) {
   // Omit the overloads for a typed Api and for a missing token: they use helper types that the package does not export.
-  const plain = (member.signatures ?? []).map(signature).filter((text) => !/SignatureOf|MissingTokens/.test(text));
+  const plain = (member.signatures ?? []).map(signature).filter((text) => !/SignatureOf|Pattern|MissingTokens/.test(text));
   return [...new Set(plain)].join('\n');
 }
 

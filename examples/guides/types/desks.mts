@@ -3,6 +3,7 @@ import { Service } from 'wamp-service';
 export interface Api {
   'com.desks.book': (desk: string, hours: number) => { desk: string; cents: number };
   'com.desks.list': () => AsyncIterable<string>;
+  'com.desks.booked': [desk: string];
 }
 
 const service = new Service<Api>();

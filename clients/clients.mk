@@ -79,10 +79,23 @@ test-clients: clients-tools ## Run the unit tests of the Python and JavaScript p
 ifeq ($(LEVEL),long)
 	$(call test_python,$(PYTHON_CONDA_oldest))
 	$(call test_python,$(PYTHON_CONDA_newest))
+	@$(MAKE) --no-print-directory test-javascript-dependencies
 endif
 
-# The oldest and the newest supported Python, each with the newest Autobahn that conda-forge has for it.
-PYTHON_CONDA_oldest := python=3.10 autobahn=24.4.2 msgpack-python orjson=3.11.8 websockets=16.0 pydantic=2.13.3 multiprocess=0.70.19
+# Run the JavaScript package's tests with the oldest and the newest dependencies that it permits. The lock files hide both.
+.PHONY: test-javascript-dependencies
+test-javascript-dependencies: $(CLIENTS_MODULES)
+	@cd clients/javascript && trap 'rm -rf node_modules' EXIT && \
+	oldest=$$(node -p 'Object.entries(require("./package.json").dependencies).map(([name, range]) => name + "@" + range.match(/[\d.]+/)).join(" ")') && \
+	for versions in "$$oldest" ""; do \
+		rm -rf node_modules && \
+		npm install --no-save --no-package-lock --ignore-scripts --no-audit --no-fund --loglevel=error $$versions && \
+		grep -m1 '"version"' node_modules/@msgpack/msgpack/package.json node_modules/autobahn/package.json node_modules/ws/package.json && \
+		node --test --test-reporter=dot test/*.test.js || exit; \
+	done
+
+# The oldest and the newest supported Python, with the oldest and the newest dependencies that conda-forge has for them.
+PYTHON_CONDA_oldest := python=3.10 autobahn=24.4.2 msgpack-python=1.0.3 orjson=3.11.7 websockets=10.4 pydantic=2.13.3 multiprocess=0.70.19
 PYTHON_CONDA_newest := python=3.14 autobahn=25.12.2 msgpack-python orjson=3.11.8 websockets=16.0 pydantic=2.13.5 multiprocess=0.70.19
 
 # test_python runs the package's tests with the conda packages $(1), and those with child processes for each start method.

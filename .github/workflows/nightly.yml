@@ -54,9 +54,15 @@ jobs:
         check-latest: true
         cache: false
     - run: make test-quick
-  # The other jobs take Autobahn from Debian and conda-forge, while users get the newest one that pip accepts.
-  autobahn:
-    name: the Python package with the newest Autobahn from PyPI
+  # The other jobs take the dependencies from Debian and conda-forge, while users get any version that pyproject.toml permits.
+  python:
+    name: the Python package with the ${{ matrix.resolution }} dependencies from PyPI
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+        - {resolution: highest, python: "3.14", more: pydantic multiprocess opentelemetry-sdk}
+        - {resolution: lowest-direct, python: "3.10", more: multiprocess}
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     defaults:
@@ -67,10 +73,13 @@ jobs:
       with:
         persist-credentials: false
     - run: python3 -m venv "$RUNNER_TEMP/venv" && echo "$RUNNER_TEMP/venv/bin" >> "$GITHUB_PATH"
-    - run: python -m pip install '.[pydantic]' multiprocess opentelemetry-sdk
+    - run: python -m pip install uv && uv venv --python ${{ matrix.python }}
+    - run: uv pip install --resolution ${{ matrix.resolution }} --requirements pyproject.toml --extra orjson
+    - run: uv pip install ${{ matrix.more }}
     # Autobahn's versions are years, so the package's upper bound would hide each new year's releases.
-    - run: python -m pip install --upgrade autobahn
-    - run: python -B -m unittest
+    - if: matrix.resolution == 'highest'
+      run: uv pip install --upgrade autobahn
+    - run: .venv/bin/python -B -m unittest
   # A release fails on a known vulnerability, and new ones are published without any commit here.
   vulncheck:
     runs-on: ubuntu-24.04

@@ -143,7 +143,9 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             ("dict[str, Imported]", {"a": WHOLE}),
             ("any text", ANN),
         )
-        await self.check(("Imported", 7, 7), ("Imported | None", None, None), ("defaultdict", defaultdict(int, a=1), {"a": 1}))
+        await self.check(
+            ("Imported", 7, 7), ("Imported | None", None, None), ("defaultdict", defaultdict(int, a=1), {"a": 1})
+        )
 
     @unittest.skipUnless(importlib.util.find_spec("pydantic"), "needs pydantic")
     async def test_excluded_fields_are_never_sent(self) -> None:
@@ -168,7 +170,11 @@ class DeclaredTest(unittest.IsolatedAsyncioTestCase):
             (Account | Order, WHOLE, PUBLIC),
             (plain, plain(**WHOLE), PUBLIC),
             (typed_dict("Typed", {"name": str, "secret": hidden}), WHOLE, PUBLIC),
-            (typed_dict("Late", {"name": str, "age": "NotRequired[int]"}) if sys.version_info >= (3, 11) else User, WHOLE, PUBLIC),
+            (
+                typed_dict("Late", {"name": str, "age": "NotRequired[int]"}) if sys.version_info >= (3, 11) else User,
+                WHOLE,
+                PUBLIC,
+            ),
         )
 
     async def test_undeclared_fields_are_dropped_at_any_depth(self) -> None:

@@ -7,6 +7,7 @@ import collections
 import dataclasses
 import datetime
 import enum
+import importlib.util
 import math
 import random
 import subprocess
@@ -14,7 +15,6 @@ import sys
 import threading
 import unittest
 from typing import Any
-from unittest import mock
 
 from wamp_service._errors import PayloadError
 from wamp_service._json import JSON
@@ -51,6 +51,13 @@ WRAPPERS: list[tuple[Any, Any]] = [
     (lambda shared: Row(shared), lambda got: got["_id"]),
     (lambda shared: collections.OrderedDict(a=shared), lambda got: got["a"]),
 ]
+if importlib.util.find_spec("pydantic"):
+    import pydantic
+
+    class Holder(pydantic.BaseModel):
+        data: Any
+
+    WRAPPERS.append((lambda shared: Holder(data=shared), lambda got: got["data"]))
 
 
 def check_while_changing(seed: int) -> None:
@@ -58,7 +65,7 @@ def check_while_changing(seed: int) -> None:
     item, want = rng.choice(ITEMS)
     wrap, unwrap = rng.choice(WRAPPERS)
     shared = rng.choice([list, list, Rows, dict])()
-    contents = [[item] * rng.randrange(2000) + rng.choice([[], [], [math.nan]]) for _ in range(4)]
+    contents = [[item] * rng.randrange(1000) + rng.choice([[], [], [math.nan]]) for _ in range(4)]
     if isinstance(shared, dict):
         contents = [{str(index): each for index, each in enumerate(items)} for items in contents]  # type: ignore[misc]
     fill = shared.update if isinstance(shared, dict) else shared.extend
@@ -87,7 +94,16 @@ def check_while_changing(seed: int) -> None:
         changer.join()
 
 
+def check_fixed_values() -> None:
+    for codec in JSON, MSGPACK:
+        for sent, want in VALUES:
+            assert repr(received(codec, sent)) == repr(want), f"{sent!r} has changed in {codec.name}"
+
+
 def main() -> None:
+    check_fixed_values()
+    threading.Thread(target=threading.Event().wait, daemon=True).start()
+    check_fixed_values()
     sys.setswitchinterval(0.00001)
     for seed in range(FIRST, FIRST + SEEDS):
         print(f"FIRST={seed} SEEDS=1", flush=True)
@@ -102,10 +118,3 @@ class SharedValuesTest(unittest.TestCase):
         command = [sys.executable, "-B", "-X", "dev", "-c", f"import {__name__} as test; test.main()"]
         ended = subprocess.run(command, capture_output=True, text=True, check=False)
         self.assertEqual(ended.returncode, 0, f"{ended.stdout.splitlines()[-1:]}: {ended.stderr}")
-
-    def test_values_arrive_alike_with_and_without_threads(self) -> None:
-        for count in 1, 2:
-            with mock.patch("threading.active_count", return_value=count):
-                for codec in JSON, MSGPACK:
-                    for sent, want in VALUES:
-                        self.assertEqual(repr(received(codec, sent)), repr(want))

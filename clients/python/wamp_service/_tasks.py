@@ -1,5 +1,6 @@
 """Helpers for tasks and threads."""
 
+import _thread
 import asyncio
 import concurrent.futures
 import logging
@@ -13,6 +14,8 @@ from typing import Any, TypeVar
 Result = TypeVar("Result")
 
 log = logging.getLogger("wamp_service")
+# Returns 0 unless a thread runs beside the main one. Unlike threading.active_count, it is cheap enough for each value.
+has_threads: Callable[[], int] = _thread._count
 
 # A task that never has to wait yields to the event loop after this many seconds, so that a lease is renewed.
 _TIME_SLICE = 0.001

@@ -142,13 +142,13 @@ func TestUnsupportedCallOptionIsLoggedOnlyOnceForRepeatedCalls(t *testing.T) {
 		startCounter(t, callee, func(m *wamptest.Message) { callee.Yield(m) })
 		for range 3 {
 			caller := c.Join(0)
-			options := map[string]any{"eligible": []any{1}, "runon": "all", "exclude": nil}
+			options := map[string]any{"runon": "all", "runmode": nil}
 			_, answer := caller.StartOptions(countURI, options, nil)
 			if _, err := caller.Await(answer); err != nil {
 				t.Fatal(err)
 			}
 		}
-		for option, want := range map[string]int{"eligible": 1, "runon": 1, "exclude": 0} {
+		for option, want := range map[string]int{"runon": 1, "runmode": 0} {
 			if n := strings.Count(log.String(), "option="+option+" procedure="+countURI); n != want {
 				t.Errorf("%d log lines for %s, want %d", n, option, want)
 			}

@@ -1,12 +1,16 @@
 package identity_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -31,6 +35,74 @@ func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
 			backend.Start(&wamp.Message{Type: wamp.Publish, URI: "open.t", Dict: wamp.MustDict(payload.Format, dict{option: 42}), Payload: payload})
 			if got := received(events); got != nil || !strings.Contains(logged(), "option "+option+" must be a list of strings") {
 				t.Errorf("option %s: the tenant got %q, want no event and a warning in the log:\n%s", option, got, logged())
+			}
+		}
+	})
+}
+
+func TestMisspeltAudienceIsRefused(t *testing.T) {
+	run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+		events := c.Join(1).Listen("open.t", nil)
+		backend := c.Join(0)
+		web := suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
+		ann := []any{"ann"}
+		for option, value := range (dict{
+			"eligibleAuthid": ann, "Eligible_authid": ann, "elligible_authid": ann, "eligible-authid": ann, "eligible_authRole": ann,
+			"exclude-tenant": ann, "exlude_tenant": ann, "exclude_authids": ann, "_exclude": []any{1}, "excludeAuthid": "ann",
+		}) {
+			_, publishing := backend.Publish("open.t", dict{option: value}, "acknowledged")
+			_, adding := backend.CallWith("wamp.session.add_testament", []any{"open.t", []any{"testament"}, dict{}}, dict{"publish_options": dict{option: value}})
+			for _, err := range []error{publishing, adding} {
+				if wamptest.URI(err) != wamp.ErrInvalidArgument || !strings.Contains(err.Error(), option) {
+					t.Errorf("option %s: got error %v, want invalid_argument that names the option", option, err)
+				}
+			}
+			payload := backend.Payload("unacknowledged")
+			backend.Start(&wamp.Message{Type: wamp.Publish, URI: "open.t", Dict: wamp.MustDict(payload.Format, dict{option: value}), Payload: payload})
+			body := must.Value(json.Marshal(dict{"args": []any{"HTTP"}, "options": dict{option: value}}))
+			if reply := web.Post("publish/open.t", string(body)); reply.Status != http.StatusBadRequest {
+				t.Errorf("option %s: the HTTP request got %d %s, want 400", option, reply.Status, reply.Text)
+			}
+		}
+		must.Value(backend.Publish("open.t", dict{"exclusive": true, "excludeMe": false, "eligibleAuthid": nil, "x_color": ann}, "public"))
+		backend.Kill()
+		if got := received(events); !slices.Equal(got, []string{"public"}) {
+			t.Errorf("the subscriber got %q, want only the public event", got)
+		}
+	})
+}
+
+func TestAttributeMayBeNamedLikeAMisspeltAudience(t *testing.T) {
+	run(t, routertest.Config{Documents: strings.Replace(documents, "values: {tenant:", "values: {auth_id:", 1)}, func(t *testing.T, c *routertest.Cluster) {
+		events := must.Value(logIn(t, c, "ann", "ticket of ann")).Listen("open.t", nil)
+		must.Value(c.Join(0).Publish("open.t", dict{"eligible_auth_id": []any{"acme"}}, "event"))
+		if got := received(events); len(got) != 1 {
+			t.Errorf("the subscriber got %q, want one event", got)
+		}
+	})
+}
+
+func TestCallWithAnAudienceIsRefused(t *testing.T) {
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		provide(c.Join(0), "open.p", nil, func(*wamptest.Message) any { return nil })
+		caller := c.Join(0)
+		for _, row := range []struct {
+			option string
+			value  any
+			want   string
+		}{
+			{"exclude", []any{1}, wamp.ErrInvalidArgument},
+			{"eligible", []any{}, wamp.ErrInvalidArgument},
+			{"eligible_authid", "ann", wamp.ErrInvalidArgument},
+			{"exclude_tenant", []any{"acme"}, wamp.ErrInvalidArgument},
+			{"excludeAuthid", []any{"ann"}, wamp.ErrInvalidArgument},
+			{"exclude", []any{}, ""},
+			{"eligible", nil, ""},
+			{"exclude_me", true, ""},
+		} {
+			_, answer := caller.StartOptions("open.p", dict{row.option: row.value}, nil)
+			if _, err := caller.Await(answer); wamptest.URI(err) != row.want {
+				t.Errorf("%+v: got error %v", row, err)
 			}
 		}
 	})
@@ -72,7 +144,7 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 		events := c.Join(1).Listen("open.t", nil)
 		backend := c.Join(0)
 		for i := range 300 { // This exceeds the number of option names that a realm remembers having logged.
-			must.Value(backend.Publish("open.other", dict{fmt.Sprint("exclude", i): true}))
+			must.Value(backend.Publish("open.other", dict{fmt.Sprint("exclude_", i): []any{"x"}}))
 			time.Sleep(time.Second / 8)
 		}
 		ann := []any{"ann"}
@@ -81,12 +153,7 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 			value         any
 			lines, events int
 		}{
-			{"eligibleAuthid", ann, 1, 2},
-			{"Eligible_authid", ann, 1, 2},
-			{"elligible_authid", ann, 1, 2},
-			{"exclude-tenant", ann, 1, 2},
-			{"exlude_tenant", ann, 1, 2},
-			{"exclude_authids", ann, 1, 2},
+			{"exclude_floor", ann, 1, 2},
 			{"eligible_floor", []any{}, 1, 0},
 			{"eligible_tenant", ann, 0, 0},
 			{"eligible_tenant", nil, 1, 0},

@@ -85,8 +85,11 @@ func credentialBytes(o *item, secrets Secrets, counted map[valueRef]bool) (size 
 		}
 	}
 	for _, r := range o.references {
-		if value, found := secrets[r.secret].Values[r.key]; found {
+		value, found := secrets[r.secret].Values[r.key]
+		if found || secrets.exists(r.secret) {
 			add(valueRef{secret: r.secret}, secretOverhead+len(r.secret.String()))
+		}
+		if found {
 			add(valueRef{r.secret, r.key}, len(`"":"",`)+len(r.key)+base64.StdEncoding.EncodedLen(len(value)))
 		}
 	}

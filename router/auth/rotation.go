@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -20,12 +21,13 @@ const (
 	rotationWindDown = 30 * time.Second
 )
 
-// secretDigest identifies the value of a secret. The zero value means that the secret cannot be read.
+// secretDigest identifies the value of a secret. The zero value means that its Secret is missing as a whole.
 type secretDigest [sha256.Size]byte
 
-// digestOf returns the digest of a secret. err is the error, if any, from reading the secret.
+// digestOf returns the digest of the results of secrets.value or secrets.key. A value that was removed from its Secret, or is
+// unusable, has been read as random bytes, and so counts as replaced.
 func digestOf(secret []byte, err error) secretDigest {
-	if err != nil {
+	if _, missing := errors.AsType[*MissingSecretError](err); missing {
 		return secretDigest{}
 	}
 	return sha256.Sum256(secret)
@@ -78,7 +80,7 @@ func (r *Realm) secretStateOf(id *Identity) secretState {
 	return secretReplaced
 }
 
-// HasReplacedSecret reports whether r has another secret in place of the one with which a client has logged in.
+// HasReplacedSecret reports whether r has another secret, or an empty one, in place of that with which a client has logged in.
 func (r *Realm) HasReplacedSecret(id *Identity) bool { return r.secretStateOf(id) == secretReplaced }
 
 // SecretWatch ends the sessions of one realm whose secret was replaced. It identifies a session by the address of its

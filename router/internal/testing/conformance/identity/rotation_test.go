@@ -152,6 +152,31 @@ func TestSessionsAndStreamsEndAfterTheirSecretIsReplaced(t *testing.T) {
 	})
 }
 
+func TestSessionEndsAfterItsKeyIsRemovedOrEmptied(t *testing.T) {
+	for name, x := range map[string]struct {
+		from, to string
+		login    *wamptest.Login
+	}{
+		"ticket removed":     {"ann: old, ", "", wamptest.WithTicket("ann", "old")},
+		"ticket emptied":     {"ann: old", "ann: ''", wamptest.WithTicket("ann", "old")},
+		"password removed":   {"ann: old, ", "", wamptest.WithCRA("ann", "old")},
+		"stored key removed": {"stored: ", "other: ", wamptest.WithSCRAM("ann", "old", "")},
+		"server key removed": {"server: ", "other: ", wamptest.WithSCRAM("ann", "old", "")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, routertest.Config{Documents: withSecret("old")}, func(t *testing.T, c *routertest.Cluster) {
+				ann := must.Value(wamptest.LogIn(t, c.Dial(0, wamp.JSON), routertest.Realm, x.login))
+				bob := must.Value(logIn(t, c, "bob", "his"))
+				c.Declare(strings.Replace(withSecret("old"), x.from, x.to, 1))
+				time.Sleep(rotationGrace + rotationSpread + 5*time.Second)
+				if isOpen(ann) || !isOpen(bob) {
+					t.Errorf("ann's session is open: %t, bob's: %t, want only bob's", isOpen(ann), isOpen(bob))
+				}
+			})
+		})
+	}
+}
+
 func TestSessionStaysIfItsSecretIsMissingOrRestored(t *testing.T) {
 	for name, edits := range map[string][]string{"missing": {secretsRealm}, "restored": {withSecret("new"), withSecret("old")}} {
 		t.Run(name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/weborigin"
 	"github.com/wamp-operator/wamp-operator/router/transport"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Browsers add cookies and client certificates to the requests of any web page. Not every page that may connect may also
@@ -28,6 +29,21 @@ func (a *Attempt) trustsCookies() bool {
 func (a *Attempt) isUnlistedPage() bool {
 	origin := a.headers().Get("Origin")
 	return origin != "" && len(a.Origins) == 0 && !a.isOwnOrigin(origin)
+}
+
+// checkAnonymousPage returns a *Refusal if a page may not log in anonymously. A web site can point its own name at a router in a
+// private network (DNS rebinding), and its pages then pass as the router's own. It cannot do that with TLS, since the router has no
+// certificate for its name. If origins are listed, the transport has admitted no others.
+func (a *Attempt) checkAnonymousPage() error {
+	origin := a.headers().Get("Origin")
+	if origin == "" || len(a.Origins) > 0 {
+		return nil
+	}
+	if page, _ := weborigin.Parse(origin); page.Scheme != "http" || !transport.IsPublicName(page.Host) {
+		return nil
+	}
+	return &Refusal{URI: wamp.ErrAuthenticationRequired, Logged: true, Message: fmt.Sprintf(
+		"a page without TLS cannot be anonymous unless its origin is listed: add %.200q to allowedOrigins, or make a program send no Origin", origin)}
 }
 
 // isOwnOrigin reports whether origin has the scheme, host and port to which the request was sent. If that host is the

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
@@ -58,6 +59,60 @@ func TestCookieCountsOnlyForTheOwnAndTheListedOrigins(t *testing.T) {
 		if err != nil && c.origin != "" && !strings.Contains(err.Error(), "the cookie does not count") {
 			t.Errorf("%+v: got error %v, want one that names the cookie", c, err)
 		}
+	}
+}
+
+func TestPageWithoutTLSIsAnonymousOnlyIfNoWebSiteCanHaveItsName(t *testing.T) {
+	t.Parallel()
+	static := realm("guest")
+	dynamic := Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
+		Realm:          "realm1",
+		Roles:          []v1alpha1.Role{{Name: "guest"}},
+		Authenticators: []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{Anonymous}, Realm: "accounts", Procedure: "login"}},
+	}})
+	for _, c := range []struct {
+		origin, allowed string
+		admitted        bool
+	}{
+		{origin: "http://www.example.com:8080"},
+		{origin: "http://www.example.com"},
+		{origin: "http://www.example.com", allowed: "http://www.example.com", admitted: true},
+		{origin: "http://www.example.com", allowed: "*", admitted: true},
+		{origin: "https://www.example.com", admitted: true},
+		{origin: "http://localhost:5173", admitted: true},
+		{origin: "http://192.0.2.1:8080", admitted: true},
+		{origin: "http://[2001:db8::1]:8080", admitted: true},
+		{origin: "http://demo.shop.svc.cluster.local:8080", admitted: true},
+		{admitted: true},
+	} {
+		for name, admit := range map[string]func(context.Context, *Attempt) (Identity, error){
+			"session": static.Admit, "request": static.AdmitAnonymous, "authenticator": dynamic.Admit,
+		} {
+			a := new(scriptedClient).attempt("", respondWith(""), Anonymous)
+			a.Caller = guestAuthenticator{}
+			a.Origins = strings.Fields(c.allowed)
+			a.Connection = &transport.Info{Request: http.Header{"Origin": {c.origin}}}
+			_, err := admit(t.Context(), a)
+			if c.admitted != (err == nil) || err != nil && !strings.Contains(err.Error(), `add "`+c.origin+`" to allowedOrigins`) {
+				t.Errorf("%s, %+v: got error %v", name, c, err)
+			}
+		}
+	}
+}
+
+type guestAuthenticator struct{}
+
+func (guestAuthenticator) CallInternal(context.Context, string, string, []any, map[string]any) ([]any, map[string]any, error) {
+	return []any{"guest"}, nil, nil
+}
+
+func TestPageThatCannotBeAnonymousMayUseItsCredentials(t *testing.T) {
+	t.Parallel()
+	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: "guest"} })
+	a := new(scriptedClient).attempt("", respondWith(sign(t, issuerKey, nil)), Anonymous, Ticket)
+	a.Connection = &transport.Info{Request: http.Header{"Origin": {"http://www.example.com"}}}
+	if id, err := r.Admit(t.Context(), a); err != nil || id.Method != Ticket {
+		t.Errorf("Admit() = %s, want a log-in by ticket", describeAdmission(id, err))
 	}
 }
 

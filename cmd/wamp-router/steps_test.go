@@ -29,7 +29,7 @@ func checkOutput(t *testing.T, args ...string) (output string, failed bool) {
 	return out.String(), err != nil
 }
 
-// Each input is valid for 0.15.0, and needs a step of the changelog. check names the step with file and line, and has no
+// Each input is valid for an earlier release, and needs a step of the changelog. check names the step with file and line, and has no
 // finding once it is taken.
 func TestCheckNamesUpgradeSteps(t *testing.T) {
 	const (
@@ -195,6 +195,27 @@ spec: {minReplicas: 1, maxReplicas: 5, scaleTargetRef: {kind: WampCluster, name:
 			documents: shop("roles: [{name: user}], tokens: [{issuer: 'https://a.test', audience: a, role: user}, {issuer: 'https://b.test', audience: b, role: user}]"),
 			want:      `warning: \S+wamp.yaml:5: spec.tokens\[1\]: tokens of https://b.test are refused.*its own authidPrefix`,
 			from:      "audience: b", to: "audience: b, authidPrefix: 'b:'",
+		},
+		{
+			name: "an authenticator beside an issuer",
+			documents: shop("roles: [{name: user}], tokens: [{issuer: 'https://a.test', audience: a, role: user}], " +
+				"authenticators: [{methods: [ticket], procedure: com.login}]"),
+			want: `warning: \S+wamp.yaml:5: spec.authenticators\[0\]: log-ins by the authenticator are refused.*add "https://a.test authenticators"`,
+			from: "name: shop, namespace: shop", to: "name: shop, namespace: shop, annotations: {wamp-operator.io/same-users: 'https://a.test authenticators'}",
+		},
+		{
+			name: "issuers with one attribute",
+			documents: shop("roles: [{name: user}], tokens: [{issuer: 'https://a.test', audience: a, role: user, attributes: {claims: {tenant: org}}}, " +
+				"{issuer: 'https://b.test', audience: b, role: user, authidPrefix: 'b:', attributes: {claims: {tenant: firm}}}]"),
+			want: `warning: \S+wamp.yaml:5: spec.tokens\[1\]: tokens of https://b.test are refused.*the same tenant.*its own attribute`,
+			from: "tenant: firm", to: "partner: firm",
+		},
+		{
+			name: "a principal's attribute with a dot",
+			documents: shop(strings.Replace(ownURIs, "authid", "attribute:tenant", 1) +
+				", principals: [{authid: john, role: user, certificate: {names: [john]}, attributes: {values: {tenant: acme.eu}}}]"),
+			want: `warning: \S+wamp.yaml:5: spec.principals\[0\].attributes: .*cannot log in.*use values without dots`,
+			from: "acme.eu", to: "acme-eu",
 		},
 		{
 			name: "a principal with a dot", documents: shop(ownURIs + ", principals: [{authid: john.doe, role: user, certificate: {names: [john]}}]"),

@@ -23,6 +23,8 @@ func TestConditionNamesTheLoginsThatRoutersRefuse(t *testing.T) {
 		{twoIssuers, "", ReasonAuthIDConflict, "In spec.tokens[1], tokens of https://b.example are refused"},
 		{twoIssuers, "https://a.example https://b.example", ReasonResolved, ""},
 		{twoIssuers, "https://a.example https://misspelt.example", ReasonAuthIDConflict, permissions.SameUsersAnnotation},
+		{twoIssuers + ", authenticators: [{methods: [ticket], procedure: login}]", "https://a.example https://b.example", ReasonAuthIDConflict, `add "https://a.example authenticators"`},
+		{twoIssuers + ", authenticators: [{methods: [ticket], procedure: login}]", "https://a.example https://b.example authenticators", ReasonResolved, ""},
 		{dotted, "", ReasonAuthIDConflict, `the authid "john.doe" has a dot`},
 	} {
 		shop := tenant(t, "shop", c.spec)
@@ -51,6 +53,21 @@ func TestSnapshotStatesWhetherAnIssuerHasThePrincipalsUsers(t *testing.T) {
 		s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
 		if got, stated := load(t, s).Realms[0].Annotations[permissions.SameUsersAnnotation]; !stated || got != want {
 			t.Errorf("routers get the same users %q (stated: %t), want %q", got, stated, want)
+		}
+	}
+}
+
+// Routers end the sessions of a removed key, but not those of a missing Secret.
+func TestSnapshotTellsARemovedKeyFromAMissingSecret(t *testing.T) {
+	t.Parallel()
+	shop := tenant(t, "shop", `roles: [{name: r}], principals: [{authid: ann, role: r, ticket: {secretRef: {name: s, key: k}}}]`)
+	for name, secret := range map[string]Secret{
+		"missing": {}, "removed": {Values: map[string][]byte{}}, "emptied": {Values: map[string][]byte{"k": {}}},
+	} {
+		s := new(Compiler).Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil, nil)
+		s.Resolve("salt", Secrets{types.NamespacedName{Namespace: "shop", Name: "s"}: secret})
+		if _, exists := load(t, s).Secret("shop", "s"); exists != (name != "missing") {
+			t.Errorf("%s: routers have the Secret: %t", name, exists)
 		}
 	}
 }

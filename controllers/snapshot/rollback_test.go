@@ -61,6 +61,32 @@ func TestSharingSurvivesThePreviousRelease(t *testing.T) {
 	}
 }
 
+// Routers read the snapshots of the previous release's operator after a rollback. It drops the entry for the authenticators.
+func TestSameUsersOfAnAuthenticatorSurviveThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	const spec = `roles: [{name: r}], principals: [{authid: ann, role: r, certificate: {names: [ann]}}],
+  tokens: [{issuer: "https://a.example", audience: wamp, role: r, keysRef: {name: s, key: k}}], authenticators: [{methods: [ticket], procedure: login}]`
+	shop := tenant(t, "shop", spec)
+	s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
+	if refused := permissions.RefusedLogins(load(t, s).Realms[0]); len(refused) != 1 {
+		t.Errorf("without the annotation, routers refuse %v, want the authenticator", refused)
+	}
+
+	shop.Annotations = map[string]string{permissions.SameUsersAnnotation: "https://a.example authenticators"}
+	s = compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{storedByPreviousRelease(t, shop)}, nil)
+	previous := shop.DeepCopy()
+	previous.Annotations[permissions.SameUsersAnnotation] = "https://a.example"
+	permissions.RestoreSameUsers(previous)
+	for release, served := range map[string]*v1alpha1.WampRealm{"this": load(t, s).Realms[0], "the previous": previous} {
+		if refused := permissions.RefusedLogins(served); len(refused) > 0 {
+			t.Errorf("with a snapshot of %s release, routers refuse %v", release, refused)
+		}
+		if issuers, _ := permissions.Sources(served); issuers[0].Refusal("ann", true) == "" {
+			t.Errorf("with a snapshot of %s release, a token may have the authid of a principal", release)
+		}
+	}
+}
+
 // The statement that two issuers have the same users is still there after a rollback.
 func TestSameUsersSurviveThePreviousRelease(t *testing.T) {
 	t.Parallel()

@@ -46,11 +46,15 @@ func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authent
 	case v.authID == "":
 		return Identity{}, failed(fmt.Errorf("%v: its answer for the cookie %s has no authid", by, by.cookie), "the authenticator's answer is invalid")
 	}
-	id := v.identity(&a, Ticket)
-	fields := v.attributeFields
+	id, err := v.identity(&a, Ticket)
+	if err != nil {
+		return Identity{}, err
+	}
+	authID := id.AuthID
+	fields := v.by.attributeFields
 	id.verification.recheck = func(now *Realm) bool {
 		for _, method := range cookieMethods {
-			if current := now.authenticators[method]; current.hasAttributeFields(fields) && current.cookie == by.cookie {
+			if current := now.authenticators[method]; current.stillAdmits(authID, fields) && current.cookie == by.cookie {
 				return true
 			}
 		}

@@ -16,7 +16,7 @@ func (r *Realm) mayOmitAuthID(method string, a *Attempt) bool {
 // authenticator assigns an authid.
 func (r *Realm) admitWithoutAuthID(ctx context.Context, method string, a *Attempt) (Identity, error) {
 	id, err := r.admitDynamic(ctx, method, a)
-	if err == nil && id.AuthID == orElse(a.name(), a.Guest) {
+	if err == nil && id.AuthID == a.Guest {
 		return Identity{}, &Refusal{URI: wamp.ErrNoSuchPrincipal, Message: "neither the client nor the authenticator named an authid"}
 	}
 	return id, err

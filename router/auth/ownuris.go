@@ -3,7 +3,6 @@ package auth
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/rules/permissions"
@@ -18,25 +17,31 @@ func (id Identity) ProvenAuthID() string {
 	return ""
 }
 
-// verifiesAuthID reports whether the authenticator has verified the session's authid, so that the client could not choose it
-// freely.
-func (r *authenticatorResult) verifiesAuthID(a *Attempt, method string) bool {
+// sessionAuthID returns the authid of a client that the authenticator has admitted, and reports whether it is verified, so that the
+// client could not choose it freely.
+func (r *authenticatorResult) sessionAuthID(a *Attempt, method string) (authID string, verified bool) {
 	switch {
 	case method == Anonymous: // an authenticator often just echoes the authid that it was passed
-		return r.authID != "" && r.authID != a.AuthID && r.authID != a.Guest
+		return orElse(r.authID, a.Guest), r.authID != "" && r.authID != a.AuthID && r.authID != a.Guest
 	case r.authID != "":
-		return true
-	case method == Cryptosign: // a claimed authid is verified only if the authenticator returned public keys for it
-		return a.AuthID == "" || r.keys != nil
+		return r.authID, true
+	case method == Cryptosign && r.keys == nil: // nothing ties the claimed authid to the key that the client has proved
+		return a.publicKey(), true
+	case method == Cryptosign:
+		return a.name(), true
 	}
-	return a.AuthID != ""
+	return orElse(a.AuthID, a.Guest), a.AuthID != ""
 }
 
-// CheckAuthID returns a *Refusal if a client with that authid cannot have the role, because a permission would give its URIs
-// to a client with a shorter authid.
-func (r *Role) CheckAuthID(authID string) error {
-	if r.hasAuthIDPrefix && strings.Contains(authID, ".") {
-		return refusedToken("%s", permissions.DottedAuthIDRefusal(authID, r.Name))
+// CheckDots returns a *Refusal if a client cannot have the role, because a permission would give its URIs to a client with a
+// shorter authid or attribute value.
+func (r *Role) CheckDots(id *Identity) error {
+	text := r.dotRule.AuthIDRefusal(id.AuthID)
+	if text == "" && r.dotRule.Attribute != "" {
+		text = r.dotRule.ValueRefusal(id.Attributes.Get(r.dotRule.Attribute))
+	}
+	if text != "" {
+		return refusedToken("%s", text)
 	}
 	return nil
 }

@@ -33,8 +33,7 @@ type Role struct {
 
 	// templated lists the permissions with placeholders, such as {authid}. They grant nothing until ForClient expands them.
 	templated []v1alpha1.Permission
-	// hasAuthIDPrefix is true if a prefix permission has the placeholder {authid}.
-	hasAuthIDPrefix bool
+	dotRule   permissions.DotRule
 	// missingAttribute restricts the role for a client that has no value for the placeholder {attribute:NAME} in its
 	// permissions. It is nil if no such placeholder is left.
 	missingAttribute *missingAttributeRules
@@ -76,7 +75,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 		}
 	}
 	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, templated: own}
-	role.hasAuthIDPrefix = slices.ContainsFunc(own, permissions.IsAuthIDPrefix)
+	role.dotRule = permissions.DotRuleOf(r)
 	role.missingAttribute = newMissingAttributeRules(role)
 	for uri, allow := range prefixes {
 		role.prefix = append(role.prefix, prefixPermission{uri, allow})

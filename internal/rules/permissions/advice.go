@@ -31,18 +31,18 @@ func ComponentProblem(authID string) string {
 	return "is not valid as a component of a URI"
 }
 
-// Warnings finds the settings of a realm with which {authid} or {attribute:NAME} grants a client nothing, or lets different
-// clients share URIs.
+// Warnings finds the settings of a realm with which {authid} or {attribute:NAME} grants a client nothing.
 func Warnings(realm *v1alpha1.WampRealmSpec) []Finding {
 	return slices.Concat(authIDWarnings(realm), attributeWarnings(realm))
 }
 
 func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 	confined := rolesWith(realm, HasAuthID)
-	dotless := rolesWith(realm, IsAuthIDPrefix)
+	dotRules := dotRulesOf(realm)
+	anyIsDotless := slices.ContainsFunc(confined, func(role string) bool { return dotRules[role].hasAuthID })
 	for i := range realm.Principals {
 		p := &realm.Principals[i]
-		refused := strings.Contains(p.AuthID, ".") && slices.Contains(dotless, p.Role) // see RefusedLogins
+		refused := dotRules[p.Role].AuthIDRefusal(p.AuthID) != "" // see RefusedLogins
 		if refused || IsPlainComponent(p.AuthID) || !slices.Contains(confined, p.Role) {
 			continue
 		}
@@ -57,7 +57,7 @@ func authIDWarnings(realm *v1alpha1.WampRealmSpec) (found []Finding) {
 			continue
 		}
 		effect := "gets nothing from " + Placeholder
-		if slices.Contains(dotless, t.Role) || uncertain && len(dotless) > 0 {
+		if dotRules[t.Role].hasAuthID || uncertain && anyIsDotless {
 			effect = "cannot log in to a role that has a prefix with " + Placeholder
 		}
 		found = append(found, Finding{Field: fmt.Sprintf("spec.tokens[%d].authidClaim", i), Uncertain: uncertain, Text: fmt.Sprintf(

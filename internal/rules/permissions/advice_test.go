@@ -64,7 +64,6 @@ func TestNotes(t *testing.T) {
 func TestWarningsAboutAttributes(t *testing.T) {
 	const (
 		role   = `roles: [{name: own, permissions: [{uri: "shop.{attribute:tenant}."}]}, {name: plain}]` + "\n"
-		claims = "attributes: {claims: {tenant: org}}"
 		fields = "\nauthenticators: [{attributes: {fields: {tenant: a, region: b}}}]"
 	)
 	for _, c := range []struct{ spec, want string }{
@@ -72,9 +71,6 @@ func TestWarningsAboutAttributes(t *testing.T) {
 		{role + fields, ""},
 		{role + "principals: [{authid: ann, role: own, attributes: {values: {tenant: acme.eu}}}]", "the value of tenant has a dot"},
 		{role + "principals: [{authid: ann, role: plain, attributes: {values: {tenant: acme.eu}}}]", ""},
-		{role + "tokens: [{issuer: a, role: own, " + claims + "}, {issuer: b, roleClaim: r, " + claims + "}]", "users of a and b"},
-		{role + "tokens: [{issuer: a, role: own, " + claims + "}, {issuer: a, role: own, " + claims + "}]", ""},
-		{role + "tokens: [{issuer: a, role: own, " + claims + "}, {issuer: b, role: plain, " + claims + "}]", ""},
 		{`roles: [{permissions: [{uri: "{attribute:tenant}"}, {uri: "{attribute:region}"}]}]` + fields, "use one attribute"},
 		{`roles: [{permissions: [{uri: "shop-{attribute:tenant}"}]}]` + fields, "as a whole component"},
 	} {

@@ -36,7 +36,7 @@ spec:
   - authid: ann
     role: user
     ticket: {secretRef: {name: s, key: one}}
-    attributes: {values: {tenant: a, dotted: a.b, list: '["a"]'}}
+    attributes: {values: {tenant: a, invalid: 'a#b', list: '["a"]'}}
   - {authid: shared, role: all, wampcra: {secretRef: {name: s, key: one}}}
   - authid: hook
     role: all

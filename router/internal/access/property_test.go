@@ -25,7 +25,7 @@ func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			first, second := newModel(random), newModel(random)
 			if seed%2 == 1 {
-				names := []string{"tenant", "tenant", "missing", "dotted", "tenant", "list"}
+				names := []string{"tenant", "tenant", "missing", "invalid", "tenant", "list"}
 				first.useAttribute(random, names[int(seed/2)%len(names)])
 				second.useAttribute(random, names[random.IntN(len(names))])
 			}

@@ -66,6 +66,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	}
 	ctx := s.JoinContext()
 	g.AwaitJoined(ctx)
+	found := g.Realms.Get(hello.Realm) // before the log-in, during which the name may pass to another namespace
 	rules := g.Realms.Access(hello.Realm)
 	if rules == nil {
 		refusal := realms.NoSuchRealm(hello.Realm)
@@ -104,7 +105,9 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	}
 	identity.Instance = cmp.Or(identity.Instance, g.claimedInstance(hello.Realm, &attempt.Attempt))
 	name := cmp.Or(identity.Realm, hello.Realm)
-	found := g.Realms.Get(name)
+	if name != hello.Realm {
+		found = g.Realms.Get(name)
+	}
 	if found == nil {
 		return nil, realms.NoSuchRealm(name)
 	}
@@ -153,7 +156,7 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 	}
 	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)
 	if err == nil {
-		err = cmp.Or(identity.Role.CheckAuthID(identity.AuthID), identity.LimitToCertificate(s.Info()))
+		err = cmp.Or(identity.Role.CheckDots(&identity), identity.LimitToCertificate(s.Info()))
 	}
 	ctx = cmp.Or(s.JoinContext(), ctx) // the log-in's deadline may have been extended while it queued for the authenticator
 	var delay time.Duration

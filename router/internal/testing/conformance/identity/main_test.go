@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,8 +31,16 @@ const (
 )
 
 // documents declares a realm in which each login method has attributes. Users are always disclosed for URIs with the prefix
-// "named.", and the authorizer decides for those with the prefix "asked.".
-var documents = routertest.OpenRealm + `    - name: user
+// "named.", and the authorizer decides for those with the prefix "asked.". The authenticator has the users of the issuer staff.
+var documents = withSameUsers(unrelatedSources, staff, "authenticators")
+
+// withSameUsers returns the documents with an annotation of the first realm that lists the given sources of users.
+func withSameUsers(documents string, sources ...string) string {
+	return strings.Replace(documents, "metadata: {", `metadata: {annotations: {wamp-operator.io/same-users: "`+strings.Join(sources, " ")+`"}, `, 1)
+}
+
+// unrelatedSources is documents without the annotation.
+var unrelatedSources = routertest.OpenRealm + `    - name: user
       authorizer: {procedure: auth.authorize}
       permissions:
         - {uri: open., match: prefix, allow: [call, register, publish, subscribe, disclose]}

@@ -1,6 +1,8 @@
 package identity_test
 
 import (
+	"crypto/ed25519"
+	"encoding/hex"
 	"fmt"
 	"net/http"
 	"strings"
@@ -29,8 +31,8 @@ func wantKilled(t *testing.T, client *wamptest.Client) {
 }
 
 func TestFurtherIssuerNeedsAPrefixOrTheSameUsers(t *testing.T) {
-	unprefixed := strings.Replace(documents, `, authidPrefix: "customer:"`, "", 1)
-	same := strings.Replace(unprefixed, "metadata: {", `metadata: {annotations: {wamp-operator.io/same-users: "`+staff+" "+customers+`"}, `, 1)
+	unprefixed := strings.Replace(unrelatedSources, `, authidPrefix: "customer:"`, "", 1)
+	same := withSameUsers(unprefixed, staff, customers)
 	run(t, routertest.Config{Documents: same}, func(t *testing.T, c *routertest.Cluster) {
 		ofCustomer := token(time.Hour, dict{"iss": customers})
 		employee := must.Value(logIn(t, c, "", token(time.Hour, nil)))
@@ -51,7 +53,7 @@ func TestFurtherIssuerNeedsAPrefixOrTheSameUsers(t *testing.T) {
 }
 
 func TestTokenCannotHaveTheAuthIDOfAPrincipal(t *testing.T) {
-	same := strings.Replace(documents, "metadata: {", `metadata: {annotations: {wamp-operator.io/same-users: "`+staff+` principals"}, `, 1)
+	same := withSameUsers(unrelatedSources, staff, "principals")
 	run(t, routertest.Config{Documents: same}, func(t *testing.T, c *routertest.Cluster) {
 		ofAnn := token(time.Hour, dict{"sub": "ann"})
 		byToken := must.Value(logIn(t, c, "", ofAnn))
@@ -97,6 +99,80 @@ func TestNameWithADotCannotHaveARoleWithAnAuthIDPrefix(t *testing.T) {
 		wantDenied(t, errorOf(logIn(t, c, "bob.smith", "wrong")), "these credentials are not accepted")
 		must.Value(logIn(t, c, "john", "of john"))
 		must.Value(logIn(t, c, "", token(time.Hour, dict{"sub": "jane.doe"})))
+	})
+}
+
+func TestAuthenticatorBesideAnIssuerNeedsAPrefixOrTheSameUsers(t *testing.T) {
+	prefixed := strings.Replace(unrelatedSources, "      roleClaim: role\n", "      roleClaim: role\n      authidPrefix: 'staff:'\n", 1)
+	apart := strings.Replace(prefixed, "fields: {tenant:", "fields: {club:", 1)
+	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
+		provide(c.Join(0), "auth.login", nil, func(m *wamptest.Message) any { return dict{"role": "user", "authid": m.Args[2].(dict)["ticket"]} })
+		member := must.Value(logIn(t, c, "mia", "42"))
+		employee := must.Value(logIn(t, c, "", token(time.Hour, nil)))
+
+		c.Declare(unrelatedSources)
+		wantKilled(t, member)
+		wantDenied(t, errorOf(logIn(t, c, "mia", "42")), `give that issuer an authidPrefix, or add "`+staff+` authenticators"`)
+		must.Value(employee.Publish("open.news", nil))
+
+		c.Declare(prefixed)
+		wantDenied(t, errorOf(logIn(t, c, "mia", "42")), "could have the same tenant")
+
+		c.Declare(apart)
+		must.Value(logIn(t, c, "mia", "42"))
+		wantDenied(t, errorOf(logIn(t, c, "mia", "staff:42")), "the authidPrefix of another issuer")
+		wantDenied(t, errorOf(logIn(t, c, "mia", "ann")), "is that of a principal")
+
+		c.Declare(withSameUsers(apart, "authenticators", "principals"))
+		asAnn := must.Value(logIn(t, c, "mia", "ann"))
+		c.Declare(apart)
+		wantKilled(t, asAnn)
+	})
+}
+
+func TestIssuersThatFillOneAttributeNeedTheSameUsers(t *testing.T) {
+	shared := strings.Replace(unrelatedSources, `authidPrefix: "customer:"`, `authidPrefix: "customer:", attributes: {claims: {tenant: org.id}}`, 1)
+	run(t, routertest.Config{Documents: withSameUsers(shared, staff, customers)}, func(t *testing.T, c *routertest.Cluster) {
+		ofCustomer := token(time.Hour, dict{"iss": customers})
+		customer := must.Value(logIn(t, c, "", ofCustomer))
+
+		c.Declare(shared)
+		wantKilled(t, customer)
+		wantDenied(t, errorOf(logIn(t, c, "", ofCustomer)), "could have the same tenant as users of "+staff)
+		must.Value(logIn(t, c, "", ofTenant("acme", "user"))) // the tenant of the principal ann
+	})
+}
+
+func TestAttributeWithADotCannotHaveARoleWithItsPrefix(t *testing.T) {
+	prefixed := strings.Replace(documents, "{authid}.", "{attribute:tenant}.", 1)
+	exact := strings.Replace(prefixed, `.", match: prefix, allow: [call, publish, subscribe]`, `", allow: [subscribe]`, 1)
+	run(t, routertest.Config{Documents: exact}, func(t *testing.T, c *routertest.Cluster) {
+		admitted := must.Value(logIn(t, c, "", ofTenant("acme.eu", "device")))
+
+		c.Declare(prefixed)
+		wantKilled(t, admitted)
+		wantDenied(t, errorOf(logIn(t, c, "", ofTenant("acme.eu", "device"))), "use values without dots")
+		must.Value(logIn(t, c, "", ofTenant("acme", "device")))
+		must.Value(logIn(t, c, "", ofTenant("acme.eu", "user")))
+	})
+}
+
+func TestKeyIsTheAuthIDUnlessTheAuthenticatorVouchesForTheName(t *testing.T) {
+	key := hex.EncodeToString(suite.LoginKey.Public().(ed25519.PublicKey))
+	run(t, routertest.Config{Documents: strings.Replace(documents, "methods: [ticket]", "methods: [cryptosign]", 1)}, func(t *testing.T, c *routertest.Cluster) {
+		answers := map[any]dict{
+			"claimed": {"role": "device"},
+			"listed":  {"role": "device", "pubkey": key},
+			"renamed": {"role": "device", "authid": "d1"},
+		}
+		provide(c.Join(0), "auth.login", nil, func(m *wamptest.Message) any { return answers[m.Args[1]] })
+		for claimed, want := range map[string]string{"claimed": key, "listed": "listed", "renamed": "d1"} {
+			device := must.Value(wamptest.LogIn(t, c.Dial(0, wamp.JSON), routertest.Realm, wamptest.WithCryptosign(claimed, suite.LoginKey, "")))
+			if got := device.Welcome["authid"]; got != want {
+				t.Errorf("the device that claims %s has the authid %v, want %s", claimed, got, want)
+			}
+			must.Value(device.Publish("device."+want+".state", nil))
+		}
 	})
 }
 

@@ -278,7 +278,7 @@ func TestRefusedRenewalsAreLoggedAtALimitedRate(t *testing.T) {
 
 func TestIssuerWithGivenKeysCanHaveAnHTTPURL(t *testing.T) {
 	const local = "http://localhost:8180/realms/shop"
-	run(t, routertest.Config{Documents: strings.Replace(documents, staff, local, 1)}, func(t *testing.T, c *routertest.Cluster) {
+	run(t, routertest.Config{Documents: strings.ReplaceAll(documents, staff, local)}, func(t *testing.T, c *routertest.Cluster) {
 		if _, err := logIn(t, c, "", token(life, dict{"iss": local})); err != nil {
 			t.Error(err)
 		}

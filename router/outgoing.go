@@ -6,7 +6,9 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
+	"slices"
 
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
@@ -51,6 +53,20 @@ func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
 		r.logDocumentProblem(slog.LevelError, "HTTP requests cannot be sent", "error", problem)
 	}
 	return plan
+}
+
+// closeOutgoingOf stops the webhooks and HTTP services of the named realms, so that those in docs inherit no queued event or call.
+func (r *Router) closeOutgoingOf(closed []string, docs *config.Documents) {
+	if len(closed) == 0 {
+		return
+	}
+	others := *docs
+	others.Realms = slices.DeleteFunc(slices.Clone(docs.Realms), func(realm *v1alpha1.WampRealm) bool {
+		return slices.Contains(closed, realm.Spec.Realm)
+	})
+	plan := outgoing.Compile(&others)
+	r.webhooks.Apply(plan)
+	r.realms.Services.Apply(plan)
 }
 
 // drainOutgoing waits for the open calls of HTTP services, until ctx ends. The queued events of webhooks are delivered, or

@@ -39,7 +39,9 @@ type Realm interface {
 // Config configures the broker of one realm on one replica.
 type Config struct {
 	// Name of the realm.
-	Name  string
+	Name string
+	// Namespace is that of the WampRealm.
+	Namespace string
 	Realm Realm
 	// Access points to the realm's current permissions. They are used to authorize events whose publisher has left.
 	Access *atomic.Pointer[auth.Realm]
@@ -51,6 +53,7 @@ type Config struct {
 // Broker is the broker of one realm on this replica.
 type Broker struct {
 	name   string
+	namespace string
 	realm  Realm
 	access *atomic.Pointer[auth.Realm]
 	limits Limits
@@ -101,7 +104,10 @@ type Broker struct {
 
 // New returns the broker of a realm.
 func New(c Config) *Broker {
-	b := &Broker{name: c.Name, realm: c.Realm, access: c.Access, limits: c.Limits.withDefaults(), byPattern: map[topicName]*topic{}, log: c.Logger}
+	b := &Broker{
+		name: c.Name, namespace: c.Namespace, realm: c.Realm, access: c.Access, limits: c.Limits.withDefaults(),
+		byPattern: map[topicName]*topic{}, log: c.Logger,
+	}
 	if b.log == nil {
 		b.log = slog.New(slog.DiscardHandler)
 	}

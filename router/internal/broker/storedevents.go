@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -53,12 +54,12 @@ func (b *Broker) Kept(yield func(e *events.Event) bool) {
 		}
 	}
 	for _, e := range b.retained.all() {
-		if !yield(e) {
+		if !yield(b.withNamespace(e)) {
 			return
 		}
 	}
 	for _, e := range b.historyWithSummary() {
-		if !yield(withoutRetain(e)) {
+		if !yield(b.withNamespace(withoutRetain(e))) {
 			return
 		}
 	}
@@ -70,20 +71,42 @@ func withoutRetain(e *events.Event) *events.Event {
 	if retain, _ := e.Options.Bool("retain"); !retain {
 		return e
 	}
+	return withoutOption(e, "retain")
+}
+
+// withoutOption returns a shallow copy of e that lacks the named option.
+func withoutOption(e *events.Event, name string) *events.Event {
 	w := wamp.StartDict(e.Options.Format, nil)
 	for key, value := range e.Options.All() {
-		if key != "retain" {
+		if key != name {
 			w.Value(key, value)
 		}
 	}
-	past := *e
-	past.Options = w.Dict()
-	return &past
+	copied := *e
+	copied.Options = w.Dict()
+	return &copied
+}
+
+// namespaceOption is the option key under which a copy of a stored event has the namespace of its WampRealm. Routers apply an edit
+// at different times, so one may still have the events of the former owner of a realm's name.
+const namespaceOption = "namespace"
+
+// withNamespace returns a shallow copy of e that has the namespaceOption.
+func (b *Broker) withNamespace(e *events.Event) *events.Event {
+	copied := *e
+	copied.Options = extendDict(e.Options, cmp.Or(e.Options.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) { w.Str(namespaceOption, b.namespace) })
+	return &copied
 }
 
 // Keep stores a retained or history event copied from another router, unless this router already stores that event or its
 // replacement. The event is delivered only to resumable subscriptions.
 func (b *Broker) Keep(e *events.Event) {
+	if namespace, named := e.Options.Str(namespaceOption); named {
+		if namespace != b.namespace {
+			return
+		}
+		e = withoutOption(e, namespaceOption)
+	}
 	if e.Topic == revocationTopic {
 		b.receiveRevocationCopy(e)
 		return

@@ -35,6 +35,9 @@ type Realm struct {
 	// sessions lists the realm's sessions at this router. Set.mu guards it.
 	sessions sessionList
 
+	// namespace is that of the WampRealm. It never changes; see Set.CloseReassigned.
+	namespace string
+
 	Name    string
 	Cluster *cluster.Realm
 	Dealer  *dealer.Dealer

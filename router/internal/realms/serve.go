@@ -26,28 +26,35 @@ func (st *Set) Declare(declared map[registry.ProcedureKey]registry.Declaration) 
 // no longer served.
 func (st *Set) Serve(docs *config.Documents, rules map[string]*auth.Realm) {
 	history := make(map[string][]broker.HistoryRule, len(docs.Realms))
+	namespaces := make(map[string]string, len(docs.Realms))
 	for _, realm := range docs.Realms {
+		namespaces[realm.Spec.Realm] = realm.Namespace
 		history[realm.Spec.Realm] = historyRules(realm.Spec.EventHistory)
 	}
 	procedures := effectiveProcedures(docs)
 	st.applyCaps(docs)
-	st.serve(rules, history, st.concurrencies(proceduresOf(procedures)), measuredProcedures(procedures))
+	st.serve(rules, namespaces, history, st.concurrencies(proceduresOf(procedures)), measuredProcedures(procedures))
 	st.countTraffic(procedures)
 	st.watchAuthorizers(rules)
 	st.applySessionMoves(docs.Realms)
 	st.describeProcedures(proceduresOf(procedures))
 }
 
-// serve creates or updates the given realms with their access rules, event history, declared procedures and concurrency
-// limits. All maps are keyed by realm name, and the limits also by registration ID. Realms without access rules are no
-// longer served.
-func (st *Set) serve(access map[string]*auth.Realm, history map[string][]broker.HistoryRule, concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared) {
+// serve creates or updates the given realms with their access rules, namespace, event history, declared procedures and
+// concurrency limits. All maps are keyed by realm name, and the limits also by registration ID. Realms without access rules
+// are no longer served.
+func (st *Set) serve(
+	access map[string]*auth.Realm, namespaces map[string]string, history map[string][]broker.HistoryRule,
+	concurrency map[string]map[wamp.ID]int, declared map[string][]dealer.Declared,
+) {
 	for name, rules := range access {
 		found := st.Get(name)
 		if found == nil {
 			handle := st.Node.Realm(name)
-			found = &Realm{Name: name, Cluster: handle}
-			found.Broker = broker.New(broker.Config{Name: name, Realm: handle, Access: &found.Access, Limits: st.brokerLimits(name), Logger: st.Log.Logger})
+			found = &Realm{Name: name, namespace: namespaces[name], Cluster: handle}
+			found.Broker = broker.New(broker.Config{
+				Name: name, Namespace: found.namespace, Realm: handle, Access: &found.Access, Limits: st.brokerLimits(name), Logger: st.Log.Logger,
+			})
 			crossbar := func() bool { return found.Access.Load().Crossbar() }
 			found.meta = meta.New(meta.Config{Realm: handle, Broker: found.Broker, Sessions: st, Crossbar: crossbar, Replicas: st.Node.Members, Jobs: st.Jobs, Memory: st.Limits.Memory})
 			found.Dealer = dealer.New(name, handle, found.meta, st.dealerLimits(name))
@@ -132,6 +139,24 @@ func (st *Set) remove(gone *Realm) {
 	for _, h := range st.allIn(gone) {
 		h.session.Goodbye(wamp.CloseRealm)
 	}
+}
+
+// CloseReassigned drops each realm whose name now belongs to a WampRealm of another namespace, and returns those names. Serve then
+// opens them anew. The former sessions keep the closed Realm, so that nothing of theirs, such as a testament, reaches the new one.
+func (st *Set) CloseReassigned(declared []*v1alpha1.WampRealm) (names []string) {
+	for _, realm := range declared {
+		former := st.Get(realm.Spec.Realm)
+		if former == nil || former.namespace == realm.Namespace {
+			continue
+		}
+		st.Log.Info("closing a realm that another namespace has taken over", "realm", former.Name, "from", former.namespace, "to", realm.Namespace)
+		st.remove(former)
+		st.forgetRealm(former)
+		former.Broker.Close()
+		st.Authorizers.Clear(former.Name)
+		names = append(names, former.Name)
+	}
+	return names
 }
 
 // recheck revokes the subscriptions and registrations that the new rules of a realm no longer allow, and stops disclosing

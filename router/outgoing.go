@@ -29,8 +29,9 @@ func (r *Router) startOutgoing(limits *dealer.Limits) {
 		},
 	}, r.log)
 	r.realms.NoteHandlers = map[wire.NoteKind]func(*registry.Member, string){
-		wire.NoteReport:   r.recorder.ReceivePeerMessage,
-		wire.NoteWebhooks: r.webhooks.ReceiveNote,
+		wire.NoteReport:     r.recorder.ReceivePeerMessage,
+		wire.NoteWebhooks:   r.webhooks.ReceiveNote,
+		wire.NoteTestaments: r.realms.ReceiveAnnouncement,
 	}
 	r.realms.Exporter = r.webhooks.Exporter
 	r.realms.Services = outgoing.NewServices(outgoing.ServicesConfig{

@@ -42,7 +42,7 @@ type Config struct {
 	Name string
 	// Namespace is that of the WampRealm.
 	Namespace string
-	Realm Realm
+	Realm     Realm
 	// Access points to the realm's current permissions. They are used to authorize events whose publisher has left.
 	Access *atomic.Pointer[auth.Realm]
 	Limits Limits
@@ -52,12 +52,12 @@ type Config struct {
 
 // Broker is the broker of one realm on this replica.
 type Broker struct {
-	name   string
+	name      string
 	namespace string
-	realm  Realm
-	access *atomic.Pointer[auth.Realm]
-	limits Limits
-	began  time.Time
+	realm     Realm
+	access    *atomic.Pointer[auth.Realm]
+	limits    Limits
+	began     time.Time
 
 	// mu serializes changes to the following indexes of subscribed topics and patterns. Publishers read topics, patterns and
 	// patternCount without it.
@@ -83,6 +83,7 @@ type Broker struct {
 	readPermits      readSemaphore
 	droppedEvents    dropLog
 	peerTracker      peerTracker
+	testators        testators
 	recentPublishers recentPublishers
 	counts           counts
 	log              *slog.Logger
@@ -224,7 +225,7 @@ func (b *Broker) Event(e *events.Event) events.Waiter {
 	}
 	o.remote = true
 	var pressure backpressure
-	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingNewerRetained(e, &o, nil) }) && o.inHistory {
+	if !b.unlessSuperseded(e, o.retain, live, func() { pressure, _ = b.deliverKeepingNewerRetained(e, &o, nil) }) && o.inHistory {
 		// A newer session has made the event obsolete, so it was not delivered. The event history still needs its position, or
 		// it would show a gap in the events from the publisher's router.
 		b.record(placeholderFor(e), 0, nil)

@@ -8,11 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// If a restart changes both a device's instance name and its testament, the device looks like a different client with the
-// same authid (successors.go). A different client's testament must be delivered, but a restarted device's retained event
-// must remain. So the broker does both. If an event on a session's behalf, such as a testament, would replace the retained
-// event of a newer, open session with the same authid, it is delivered without being retained. The retained event is then
-// delivered again.
+// An older session that has answered a ping (predecessors.go), or was never pinged, may be another client with the same authid. It
+// may also be the same device, which has had two connections for a while. Another client's testament must be delivered, but a
+// device's retained event must remain. So the broker does both. If an event on a session's behalf, such as a testament, would
+// replace the retained event of a newer, open session with the same authid, it is delivered without being retained. The retained
+// event is then delivered again.
 //
 // Each router repeats the retained event for its own subscribers. A single cluster-wide publication could overtake the
 // testament, which each router delivers at its own time when the device's previous router is lost.

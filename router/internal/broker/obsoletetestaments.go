@@ -20,16 +20,13 @@ func placeholderFor(e *events.Event) *events.Event {
 	return &placeholder
 }
 
-// successorOfStored is like successorOf, for an event of a history. A history that was copied from another router lacks the
-// option retain, but marks retained testaments. Called with recentPublishers.mu held.
-func (b *Broker) successorOfStored(e *events.Event) (publisherIdentity, bool) {
+// successorOfStored is like successorOf, for an event of a history. Called with recentPublishers.mu held.
+func (b *Broker) successorOfStored(e *events.Event) (recentPublisher, bool) {
 	by, named := publisherIdentityOf(e)
 	if !named || !by.publishedByRouter {
-		return publisherIdentity{}, false
+		return recentPublisher{}, false
 	}
-	retain, _ := e.Options.Bool("retain")
-	retainedTestament, _ := e.Options.Bool(testamentOption)
-	return b.successorOf(by, e.Topic, retain || retainedTestament)
+	return b.successorOf(by, e.Topic, copied)
 }
 
 // recordCopied adds an event from another router's copy of the history to this router's history. It stores a placeholder for
@@ -58,19 +55,19 @@ func (b *Broker) mayBeOpen(by publisherIdentity, e *events.Event) bool {
 	return missed || b.isSessionOpen(by.session)
 }
 
-// mayFollow reports whether a subscriber could get the copied testament e after an event of successor. If not, the testament
+// mayFollow reports whether a subscriber could get the copied testament e after the latest event of successor. If not, the testament
 // was true at its time, and a replay of the history delivers it.
-func (b *Broker) mayFollow(e *events.Event, successor publisherIdentity) bool {
+func (b *Broker) mayFollow(e *events.Event, successor recentPublisher) bool {
 	origin, sequenced := e.Options.Uint(originOption)
 	if sequenced && origin == 0 {
 		// The testament of a lost router's session is only replayed, in the order of its arrival at the router that published it.
-		arrival, _ := e.Options.Uint(previousOption)
-		return successor.joinedAt < arrival
+		arrivedAt, _ := e.Options.Uint(previousOption)
+		return successor.publishedAt < arrivedAt
 	}
-	if successor.joinedAt < e.Stamp {
+	if successor.publishedAt < e.Stamp {
 		return true
 	}
-	return b.ranAtJoinOf(successor) && !b.history.Load().holdsBackLaterEvents(e, b.acceptedPosition())
+	return b.ranAtJoinOf(successor.publisherIdentity) && !b.history.Load().holdsBackLaterEvents(e, b.acceptedPosition())
 }
 
 // ranAtJoinOf reports whether this router ran when a session joined. Only then can its subscribers get the session's events

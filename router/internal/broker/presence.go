@@ -3,6 +3,7 @@ package broker
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/access"
@@ -34,7 +35,8 @@ type testamentTopics struct {
 
 type testamentTopic struct {
 	name             string
-	testamentHash    uint64         // testamentHash of the session's first testament on the topic
+	announcement     Announcement
+	addedAt          uint64         // when the session added its first testament on the topic, in Unix microseconds
 	authorizerAnswer *access.Answer // the authorizer's decision that allowed the testament, or nil
 	// lastRetained is the session's last retained event on the topic, or nil. It is shared with Broker.retained.
 	lastRetained *events.Event
@@ -71,45 +73,35 @@ func (c *Client) addTestamentTopic(testament *events.Event, answer *access.Answe
 	p := c.testamentTopics()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := &testamentTopic{name: testament.Topic, testamentHash: testamentHash(testament), authorizerAnswer: answer}
-	if c.rememberLastRetained(t) {
-		c.broker.recordPublisher(t.lastRetained, c.publisherIdentityFor(t), false)
-		c.announceTestament(t)
+	t := &testamentTopic{
+		name: testament.Topic, addedAt: uint64(time.Now().UnixMicro()), authorizerAnswer: answer,
+		announcement: c.newAnnouncement(testament.Topic, testament.Payload.Args, testament.Payload.Kwargs),
 	}
+	c.rememberLastRetained(t)
+	c.broker.testators.add(c, &t.announcement)
 	p.topics = append(p.topics, t)
 	return t
 }
 
-// announceTestament notifies the other routers that a client with an instance name has added a testament on a topic on which
-// it has already published a retained event. They need the testament's hash to distinguish the instance from others with the
-// same authid. The notification is an event on that topic for which no subscriber is eligible.
-func (c *Client) announceTestament(t *testamentTopic) {
-	by := c.publisherIdentityFor(t)
-	if by.instanceHash == 0 {
-		return
-	}
-	c.broker.realm.Publish(&events.Event{
-		Topic: t.name, Publication: wamp.RandomID(), Everywhere: true, Payload: wamp.Payload{Format: wamp.CBOR},
-		Options: by.addTo(wamp.MustDict(wamp.CBOR, map[string]any{"eligible": []any{}})),
-	})
-}
-
-// pruneTestamentTopics stops tracking the topics that none of the given testaments uses.
-func (c *Client) pruneTestamentTopics(testaments []testament) {
+// pruneTestamentTopics stops tracking the topics that none of the given testaments uses, and returns them. The caller must remove
+// them from Broker.testators.
+func (c *Client) pruneTestamentTopics(testaments []testament) (unused []*testamentTopic) {
 	p := c.testamentTopics()
-	if p == nil {
-		return
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.topics = slices.DeleteFunc(p.topics, func(t *testamentTopic) bool {
-		return !slices.ContainsFunc(testaments, func(x testament) bool { return x.event.Topic == t.name })
+		used := slices.ContainsFunc(testaments, func(x testament) bool { return x.event.Topic == t.name })
+		if !used {
+			unused = append(unused, t)
+		}
+		return !used
 	})
+	return unused
 }
 
 // rememberLastRetained stores the topic's last retained event in t, if this session published it and it is small enough.
-// Otherwise it stores nil. It reports whether it stored an event.
-func (c *Client) rememberLastRetained(t *testamentTopic) bool {
+// Otherwise it stores nil.
+func (c *Client) rememberLastRetained(t *testamentTopic) {
 	store := &c.broker.retained
 	store.mu.RLock()
 	last := store.last(t.name)
@@ -118,7 +110,6 @@ func (c *Client) rememberLastRetained(t *testamentTopic) bool {
 	if by, ok := publisherIdentityOf(last); ok && by.session == c.session.ID && eventSize(last) <= maxRepublishedEventSize {
 		t.lastRetained = last
 	}
-	return t.lastRetained != nil
 }
 
 // publishOwn publishes an event from the session's PUBLISH. Where needed, it first tags the event with the publishing
@@ -138,7 +129,7 @@ func (c *Client) publishOwn(e *events.Event, o *options, except *Client) *subscr
 		p.mu.Lock()
 		defer p.mu.Unlock()
 	}
-	by := c.publisherIdentityFor(topic)
+	by := c.ownIdentity(topic)
 	e.Options = by.addTo(e.Options)
 	c.broker.recordPublisher(e, by, o.retain)
 	slow := c.broker.publish(e, o, except)
@@ -171,8 +162,7 @@ func (c *Client) RestorePresence() (complete bool) {
 }
 
 func (c *Client) publishAgain(t *testamentTopic) {
-	by := c.publisherIdentityFor(t)
-	by.publishedByRouter = true
+	by := c.identityOnBehalf(t)
 	var except *Client
 	if _, excluded := t.lastRetained.Options.Get(publisherOption); excluded {
 		except = c

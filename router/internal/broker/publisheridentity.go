@@ -22,71 +22,59 @@ type publisherIdentity struct {
 	session    wamp.ID
 	joinedAt   uint64 // when the session joined, in Unix microseconds by its router's clock
 	authIDHash uint64 // a hash of the authid; 0 for all anonymous clients
-	// testamentHash is a hash of the authid, the topic and the payload of the session's first testament on the event's topic. It
-	// is 0 if the session has no testament there.
-	testamentHash uint64
-	// instanceHash is a hash of the client's instance name. It is 0 if the client has no such name.
-	instanceHash uint64
+	// hasAsked is true if the session has a testament on the event's topic, and so has asked the routers about its predecessors.
+	hasAsked bool
 	// publishedByRouter is true if the router publishes the event on a session's behalf, as it does for a testament. The client may
 	// already have replaced that session with a new one.
 	publishedByRouter bool
+	// askedUpTo is set if hasAsked and publishedByRouter are. No session that has joined by then can have replaced this one.
+	askedUpTo uint64
 }
 
-// publisherIdentityFor returns the publisher identity to attach to this session's events on topic, by which routers recognize obsolete
-// testaments. topic is nil if the session has no testament on the event's topic.
-func (c *Client) publisherIdentityFor(topic *testamentTopic) publisherIdentity {
-	a := publisherIdentity{session: c.session.ID, joinedAt: c.joinedAt}
+// authIDHash returns publisherIdentity.authIDHash of the session.
+func (c *Client) authIDHash() uint64 {
 	if who := &c.session.Identity; who.Method != auth.Anonymous {
-		a.authIDHash = xxhash.Sum64String(who.AuthID) | 1
+		return xxhash.Sum64String(who.AuthID) | 1
 	}
-	if name := c.session.Identity.Instance; name != "" {
-		a.instanceHash = xxhash.Sum64String(name) | 1
-	}
-	if topic != nil {
-		a.testamentHash = topic.testamentHash ^ a.authIDHash<<1
-	}
-	return a
+	return 0
 }
 
-// isDifferentClient reports whether a and other are known to be different clients, even if they share an authid. Both their
-// instance names and their testaments must differ, because either alone can change when a device restarts.
-func (i publisherIdentity) isDifferentClient(other publisherIdentity) bool {
-	differ := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
-	return differ(i.instanceHash, other.instanceHash) && differ(i.testamentHash, other.testamentHash)
+// ownIdentity returns the identity to attach to an event that the session publishes itself. topic is nil if the session has no
+// testament on the event's topic.
+func (c *Client) ownIdentity(topic *testamentTopic) publisherIdentity {
+	return publisherIdentity{session: c.session.ID, joinedAt: c.joinedAt, authIDHash: c.authIDHash(), hasAsked: topic != nil}
 }
 
-// testamentHash returns a hash of the topic and payload of e, by which equal testaments of different sessions are
-// recognized. The result is always odd.
-func testamentHash(e *events.Event) uint64 {
-	var h xxhash.Digest
-	h.Reset()
-	_, _ = h.WriteString(e.Topic)
-	_, _ = h.Write(e.Payload.Args)
-	_, _ = h.Write(e.Payload.Kwargs)
-	return h.Sum64() | 1
+// identityOnBehalf returns the identity to attach to an event that the router publishes for the session on the topic of a testament.
+func (c *Client) identityOnBehalf(topic *testamentTopic) publisherIdentity {
+	by := c.ownIdentity(topic)
+	by.publishedByRouter = true
+	by.askedUpTo = c.broker.testators.askedUpTo(topic)
+	return by
 }
 
-// The encoded identity of an event's publisher is publisherIdentitySize bytes long, plus instanceHashSize bytes if the client has an
-// instance name.
+// An encoded identity has four numbers, followed by a byte of flags. Stored events can have further bytes.
 const (
 	publisherIdentitySize = 4*8 + 1
-	instanceHashSize      = 8
+	publishedByRouterFlag = 1
+	hasAskedFlag          = 2
 )
 
 // addTo returns a copy of an event's options that includes this publisher identity. It removes the options that name the
 // publishing router and its previous event, so that the history treats the event as new.
 func (i publisherIdentity) addTo(options wamp.Dict) wamp.Dict {
-	raw := make([]byte, 0, publisherIdentitySize+instanceHashSize)
-	for _, n := range [...]uint64{uint64(i.session), i.joinedAt, i.authIDHash, i.testamentHash} {
+	raw := make([]byte, 0, publisherIdentitySize)
+	for _, n := range [...]uint64{uint64(i.session), i.joinedAt, i.authIDHash, i.askedUpTo} {
 		raw = binary.BigEndian.AppendUint64(raw, n)
 	}
-	raw = append(raw, 0)
+	var flags byte
 	if i.publishedByRouter {
-		raw[publisherIdentitySize-1] = 1
+		flags |= publishedByRouterFlag
 	}
-	if i.instanceHash != 0 {
-		raw = binary.BigEndian.AppendUint64(raw, i.instanceHash)
+	if i.hasAsked {
+		flags |= hasAskedFlag
 	}
+	raw = append(raw, flags)
 	w := wamp.StartDict(cmp.Or(options.Format, wamp.MessagePack), make([]byte, 0, len(options.Raw)+2*publisherIdentitySize))
 	for key, value := range options.All() {
 		if key != publisherIdentityOption && key != originOption && key != previousOption {
@@ -109,9 +97,9 @@ func publisherIdentityOf(e *events.Event) (publisherIdentity, bool) {
 		return publisherIdentity{}, false
 	}
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(raw[8*i:]) }
-	by := publisherIdentity{session: wamp.ID(number(0)), joinedAt: number(1), authIDHash: number(2), testamentHash: number(3), publishedByRouter: raw[publisherIdentitySize-1]&1 != 0}
-	if len(raw) >= publisherIdentitySize+instanceHashSize {
-		by.instanceHash = binary.BigEndian.Uint64(raw[publisherIdentitySize:])
-	}
-	return by, true
+	flags := raw[publisherIdentitySize-1]
+	return publisherIdentity{
+		session: wamp.ID(number(0)), joinedAt: number(1), authIDHash: number(2), askedUpTo: number(3),
+		publishedByRouter: flags&publishedByRouterFlag != 0, hasAsked: flags&hasAskedFlag != 0,
+	}, true
 }

@@ -82,9 +82,9 @@ func withoutOption(e *events.Event, name string) *events.Event {
 			w.Value(key, value)
 		}
 	}
-	copied := *e
-	copied.Options = w.Dict()
-	return &copied
+	changed := *e
+	changed.Options = w.Dict()
+	return &changed
 }
 
 // namespaceOption is the option key under which a copy of a stored event has the namespace of its WampRealm. Routers apply an edit
@@ -93,9 +93,9 @@ const namespaceOption = "namespace"
 
 // withNamespace returns a shallow copy of e that has the namespaceOption.
 func (b *Broker) withNamespace(e *events.Event) *events.Event {
-	copied := *e
-	copied.Options = extendDict(e.Options, cmp.Or(e.Options.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) { w.Str(namespaceOption, b.namespace) })
-	return &copied
+	changed := *e
+	changed.Options = extendDict(e.Options, cmp.Or(e.Options.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) { w.Str(namespaceOption, b.namespace) })
+	return &changed
 }
 
 // Keep stores a retained or history event copied from another router, unless this router already stores that event or its
@@ -121,7 +121,10 @@ func (b *Broker) Keep(e *events.Event) {
 	}
 	defer b.makeRoom(e.Via)
 	if o.retain {
-		b.unlessSuperseded(e, true, func() {
+		b.unlessSuperseded(e, true, copied, func() {
+			if b.retainedByNewerSession(e) != nil {
+				return
+			}
 			b.retained.mu.Lock()
 			defer b.retained.mu.Unlock()
 			if b.realmExists() {

@@ -97,9 +97,7 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 		c.broker.counts.refusedForMemory.Add(1)
 		return &registry.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
-	by := c.publisherIdentityFor(c.addTestamentTopic(own, o.authorizerAnswer))
-	by.publishedByRouter = true
-	own.Options = by.addTo(own.Options)
+	own.Options = c.identityOnBehalf(c.addTestamentTopic(own, o.authorizerAnswer)).addTo(own.Options)
 	if o.retain {
 		markTestament(own)
 	}
@@ -143,7 +141,7 @@ func (c *Client) FlushTestaments(scope Scope) int {
 		return true
 	})
 	c.hasTestaments.Store(len(t.list) > 0)
-	c.pruneTestamentTopics(t.list)
+	c.broker.testators.remove(c, c.pruneTestamentTopics(t.list))
 	return before - len(t.list)
 }
 
@@ -155,7 +153,7 @@ func (c *Client) publishTestaments() {
 	if c.testaments.Load() == nil {
 		return
 	}
-	c.pruneTestamentTopics(nil)
+	topics := c.pruneTestamentTopics(nil)
 	reachable := true // false once the authorizer could not be reached
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.Load().list {
@@ -172,14 +170,18 @@ func (c *Client) publishTestaments() {
 			}
 			// After a GOODBYE the client expects its testaments now. Publish them like ordinary events of the session,
 			// because an event that is marked as a testament can be suppressed when the client has a newer session.
-			if c.session.SaidGoodbye() {
-				t.event.Options = c.publisherIdentityFor(nil).addTo(t.event.Options)
+			by := c.ownIdentity(nil)
+			if !c.session.SaidGoodbye() {
+				at := slices.IndexFunc(topics, func(topic *testamentTopic) bool { return topic.name == t.event.Topic })
+				by = c.identityOnBehalf(topics[at])
 			}
+			t.event.Options = by.addTo(t.event.Options)
 			if !c.broker.publishForSession(t.event, nil) {
 				c.broker.logDroppedTestament(slog.LevelInfo, t.event, testamentObsolete)
 			}
 		}
 	}
+	c.broker.testators.remove(c, topics)
 	c.broker.limits.Lasting.Give(c.testaments.Load().bytes)
 	c.testaments.Store(nil)
 }
@@ -197,21 +199,22 @@ func (b *Broker) Testament(content []byte) {
 		b.logDroppedTestament(slog.LevelWarn, e, testamentForbidden)
 		return
 	}
+	by, named := publisherIdentityOf(e)
 	o, err := parseForDelivery(e.Options, b.rules())
-	if by, named := publisherIdentityOf(e); err != nil || named && b.isSessionOpen(by.session) { // an open session means that its router has rejoined the cluster
+	if err != nil || named && b.isSessionOpen(by.session) { // an open session means that its router has rejoined the cluster
 		return
 	}
-	var repeated *redeliveredRetainedEvent
-	delivered := b.unlessSuperseded(e, o.retain, func() {
-		if e.Stamp > 0 { // a testament from a router of another version has no Stamp
-			e.Stamp = b.testamentTimestamp(e)
-		}
-		_, repeated = b.deliverKeepingNewerRetained(e, &o, nil)
-	})
-	if !delivered {
-		b.logDroppedTestament(slog.LevelInfo, e, testamentObsolete)
-		return
+	b.recentPublishers.mu.Lock()
+	if named {
+		// The sessions that are known here have asked the lost router, or have waited for this testament.
+		by.askedUpTo = max(by.askedUpTo, b.newestPublisher(e.Topic, by.authIDHash))
+		e.Options = by.addTo(e.Options)
 	}
+	if e.Stamp > 0 { // a testament from a router of another version has no Stamp
+		e.Stamp = b.testamentTimestamp(e)
+	}
+	_, repeated := b.deliverKeepingNewerRetained(e, &o, nil)
+	b.recentPublishers.mu.Unlock()
 	b.export(e, o.audience)
 	b.exportRedelivered(repeated)
 }

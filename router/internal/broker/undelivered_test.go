@@ -106,8 +106,10 @@ func TestTestamentThatIsNotPublishedIsLogged(t *testing.T) {
 				content := r.testaments[testamentNumberBase[Destroyed]+1].Content
 				prevent(t, device)
 				want := []string{"testament not published", topicURI, cause, fmt.Sprint("session=", device.session.ID)}
-				b.Testament(content) // as after the loss of the device's router
-				expectLogLine(t, log, want...)
+				if cause != "a newer session" { // nothing makes the testament of a lost router obsolete
+					b.Testament(content)
+					expectLogLine(t, log, want...)
+				}
 				device.Leave()
 				expectLogLine(t, log, want...)
 			})

@@ -29,6 +29,8 @@ func (n *noSessions) Session(id wamp.ID) (*session.Session, *dealer.Client, *bro
 
 func (*noSessions) IsMoving(string, wamp.ID) bool { return false }
 
+func (*noSessions) AwaitOlderTestaments(context.Context, string, *broker.Announcement) {}
+
 // A command for a session that has just left is harmless, and so is an undecodable one from a replica of another version.
 func TestOrdersForNobody(t *testing.T) {
 	peers := &noSessions{}

@@ -98,6 +98,7 @@ type Set struct {
 	calleeLiveness calleeLiveness
 	exitReasons    calleeExitReasons
 	logouts        logouts
+	announcements  openAnnouncements
 	// authenticatorCalls counts the open calls of authenticators.
 	authenticatorCalls atomic.Int64
 	// services indexes the WampServices that the router serves.

@@ -10,10 +10,12 @@ const (
 	NoteReport NoteKind = iota
 	// NoteWebhooks is a step in the handover of webhook events.
 	NoteWebhooks
+	// NoteTestaments announces a testament, or answers such a note. Its content is a JSON object.
+	NoteTestaments
 )
 
-// webhooksTag precedes the content of a NoteWebhooks in the frame. No JSON object begins with it.
-const webhooksTag = "webhooks\n"
+// noteTags holds the text that precedes the content of each kind of note in the frame. No JSON object begins with one.
+var noteTags = [...]string{NoteReport: "", NoteWebhooks: "webhooks\n", NoteTestaments: "testaments\n"}
 
 // Note is a message to another router that the cluster does not interpret. It is not acknowledged, and no call depends on it.
 type Note struct {
@@ -23,16 +25,15 @@ type Note struct {
 
 // Frame implements Message.
 func (n Note) Frame() Frame {
-	if n.Kind == NoteWebhooks {
-		return Frame{Kind: KindNote, text: webhooksTag + n.Content}
-	}
-	return Frame{Kind: KindNote, text: n.Content}
+	return Frame{Kind: KindNote, text: noteTags[n.Kind] + n.Content}
 }
 
 // Note returns the content of a frame of KindNote.
 func (f *Frame) Note() Note {
-	if content, tagged := strings.CutPrefix(f.text, webhooksTag); tagged {
-		return Note{Kind: NoteWebhooks, Content: content}
+	for kind, tag := range noteTags {
+		if content, tagged := strings.CutPrefix(f.text, tag); tagged && tag != "" {
+			return Note{Kind: NoteKind(kind), Content: content}
+		}
 	}
 	return Note{Kind: NoteReport, Content: f.text}
 }

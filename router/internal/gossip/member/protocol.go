@@ -11,7 +11,7 @@ const (
 	CurrentProtocol = 10
 	// OldestProtocol is the oldest version that this release supports.
 	OldestProtocol = 9
-	// SilenceProtocol is the first version in which routers tell each other of silent callees, and probe the host of a callee
-	// for another router.
+	// SilenceProtocol is the first version in which routers tell each other of silent callees, and probe the host of a callee,
+	// or the older sessions of a client with a testament, for another router.
 	SilenceProtocol = 10
 )

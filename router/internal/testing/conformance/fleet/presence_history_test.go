@@ -24,34 +24,32 @@ func announceWith(t *testing.T, c *routertest.Cluster, at int, options map[strin
 func TestNoSubscriberGetsTheTestamentOfAReturningRouterLast(t *testing.T) {
 	t.Parallel()
 	for name, fault := range outOfReach {
-		t.Run(name, func(t *testing.T) {
-			routertest.Run(t, threeRouters("AllSides", fleetRealm+statusHistory), func(t *testing.T, c *routertest.Cluster) {
-				admitAll(c, 2)
-				var resuming []*watcher
-				for i := range c.Size() {
-					resuming = append(resuming, watchFrom(c, i, status, ""))
+		withAndWithoutRetain(t, name, func(t *testing.T, c *routertest.Cluster, options map[string]any) {
+			admitAll(c, 2)
+			var resuming []*watcher
+			for i := range c.Size() {
+				resuming = append(resuming, watchFrom(c, i, status, ""))
+			}
+			old := announceWith(t, c, 0, options)
+			time.Sleep(time.Second)
+			fault.begin(c)
+			time.Sleep(3 * time.Second)
+			announceWith(t, c, 1, options)
+			time.Sleep(time.Second)
+			old.Kill()
+			time.Sleep(time.Second)
+			fault.end(c)
+			time.Sleep(6 * time.Second)
+			for i, w := range resuming {
+				connected := w.read()
+				if connected.last() != "online" || connected.gap {
+					t.Errorf("the subscriber at router %d got %+v, want online last and no gap notice", i, connected)
 				}
-				old := announceWith(t, c, 0, retained)
-				time.Sleep(time.Second)
-				fault.begin(c)
-				time.Sleep(3 * time.Second)
-				announceWith(t, c, 1, retained)
-				time.Sleep(time.Second)
-				old.Kill()
-				time.Sleep(time.Second)
-				fault.end(c)
-				time.Sleep(6 * time.Second)
-				for i, w := range resuming {
-					connected := w.read()
-					if connected.last() != "online" || connected.gap {
-						t.Errorf("the subscriber at router %d got %+v, want online last and no gap notice", i, connected)
-					}
-					replayed := watchFrom(c, i, status, connected.firstPosition).read()
-					if replayed.last() != "online" || replayed.gap {
-						t.Errorf("the replay at router %d is %+v, want online last and no gap notice", i, replayed)
-					}
+				replayed := watchFrom(c, i, status, connected.firstPosition).read()
+				if replayed.last() != "online" || replayed.gap {
+					t.Errorf("the replay at router %d is %+v, want online last and no gap notice", i, replayed)
 				}
-			})
+			}
 		})
 	}
 }

@@ -100,22 +100,19 @@ func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
 	}
 }
 
-// A crashed session's testament is published if a sibling with the same login is running, but not if the worker has restarted.
-// The first session crashes after the others have published their state.
+// A session that has answered the pings of newer sessions with the same login keeps its testament, whatever their instance names
+// and testaments are. It crashes after they have published their state.
 func TestTestamentBesideSiblings(t *testing.T) {
 	t.Parallel()
 	type worker struct{ instance, testament string }
 	first := worker{"w1", "w1 is down"}
 	sibling := worker{"w2", "w2 is down"}
-	for name, x := range map[string]struct {
-		later []worker
-		want  []any // want holds the events that must follow the crash.
-	}{
-		"a sibling":                      {[]worker{sibling}, []any{first.testament, "up"}},
-		"a restart with another name":    {[]worker{{"w1b", first.testament}}, nil},
-		"a restart with another message": {[]worker{{"w1", "w1 is down again"}}, nil},
-		"a restart without a name":       {[]worker{{"", "w1 is down again"}}, nil},
-		"a sibling, and then a restart":  {[]worker{sibling, {"w1", "w1 is down again"}}, nil},
+	for name, later := range map[string][]worker{
+		"another name and message": {sibling},
+		"another name":             {{"w1b", first.testament}},
+		"another message":          {{"w1", "w1 is down again"}},
+		"no name":                  {{"", "w1 is down again"}},
+		"two siblings":             {sibling, {"w1", "w1 is down again"}},
 	} {
 		for _, stateFirst := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", state first: ", stateFirst), func(t *testing.T) {
@@ -134,14 +131,14 @@ func TestTestamentBesideSiblings(t *testing.T) {
 					}
 					expect := watchEverywhere(t, c)
 					crashing := start(0, first)
-					for _, w := range x.later {
+					for _, w := range later {
 						start(1, w)
 					}
 					seen := watch(c, 1, status)
 					crashing.Kill()
 					expect("up")
-					if got := seen()[1:]; !slices.Equal(got, x.want) {
-						t.Errorf("got %v after the crash, want %v", got, x.want)
+					if got, want := seen()[1:], []any{first.testament, "up"}; !slices.Equal(got, want) {
+						t.Errorf("got %v after the crash, want %v", got, want)
 					}
 				})
 			})
@@ -225,15 +222,15 @@ func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
 	}
 }
 
-// A testament that is not retained may be a message, such as "one user less", so no new session suppresses it.
+// A testament that is not retained may be a message, such as "one user less", so new sessions wait for it.
 func TestTestamentsThatAreNotRetained(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
 		before, after []string
 		want          []any
 	}{
-		"own authid":    {[]string{"d1"}, []string{"d1"}, []any{"+", "+", "-"}},
-		"shared authid": {[]string{"all", "all"}, []string{"all", "all"}, []any{"+", "+", "+", "+", "-", "-"}},
+		"own authid":    {[]string{"d1"}, []string{"d1"}, []any{"+", "-", "+"}},
+		"shared authid": {[]string{"all", "all"}, []string{"all", "all"}, []any{"+", "+", "-", "-", "+", "+"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, threeRouters("Majority", fleetRealm), func(t *testing.T, c *routertest.Cluster) {

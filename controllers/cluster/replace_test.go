@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/cluster/rollout"
@@ -132,4 +133,28 @@ func TestLongOutageAllowsOneReplacement(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(time.Second, false)
+}
+
+func TestPodWithHigherResourcesIsOversized(t *testing.T) {
+	specWith := func(resources string) corev1.PodSpec {
+		router := corev1.Container{Name: resource.ContainerName}
+		if err := yaml.Unmarshal([]byte(resources), &router.Resources); err != nil {
+			t.Fatal(err)
+		}
+		return corev1.PodSpec{Containers: []corev1.Container{router}}
+	}
+	set := &appsv1.StatefulSet{}
+	set.Spec.Template.Spec = specWith("{requests: {cpu: 2}, limits: {memory: 1Gi}}")
+	for resources, want := range map[string]bool{
+		"{requests: {cpu: 2000m}, limits: {memory: 1Gi}}":     false,
+		"{requests: {cpu: 1}, limits: {memory: 1Gi}}":         false,
+		"{requests: {cpu: 2}, limits: {memory: 1Gi, cpu: 4}}": false,
+		"{requests: {cpu: 3}, limits: {memory: 1Gi}}":         true,
+		"{requests: {cpu: 2}, limits: {memory: 2Gi}}":         true,
+	} {
+		pod := &corev1.Pod{Name: "demo-0", Spec: specWith(resources)}
+		if got := rolloutPodOf(partitioned(""), set, pod, false).Oversized; got != want {
+			t.Errorf("Oversized is %t with %s, want %t", got, resources, want)
+		}
+	}
 }

@@ -60,6 +60,16 @@ func Assess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) 
 	return nil
 }
 
+// SurvivesAnyLoss reports whether routers, without those of any one node or zone, are still a majority of clusterSize. nodes is
+// as for Assess.
+func SurvivesAnyLoss(clusterSize int, routers []*corev1.Pod, nodes map[string]*corev1.Node) bool {
+	spare := len(routers) - (clusterSize/2 + 1)
+	return spare > 0 && !slices.ContainsFunc([]Level{LevelNode, LevelZone}, func(level Level) bool {
+		risk, _ := topology{level: level, nodes: nodes}.crowded(spare, routers)
+		return risk != nil
+	})
+}
+
 func excess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) (sum int) {
 	for _, level := range []Level{LevelNode, LevelZone} {
 		for _, pods := range (topology{level: level, nodes: nodes}).routersByDomain(routers) {
@@ -134,7 +144,8 @@ func (t topology) routersByDomain(routers []*corev1.Pod) map[string][]*corev1.Po
 	return occupied
 }
 
-func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
+// crowded returns the failure domain with the most routers, and those routers. It returns nil unless they are more than tolerated.
+func (t topology) crowded(tolerated int, routers []*corev1.Pod) (*Risk, []*corev1.Pod) {
 	occupied := t.routersByDomain(routers)
 	risk := &Risk{Level: t.level}
 	for _, domain := range slices.Sorted(maps.Keys(occupied)) {
@@ -143,17 +154,25 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 		}
 	}
 	crowded := occupied[risk.Domain]
-	if len(crowded) <= ToleratedLosses(replicas) {
-		return nil
+	if len(crowded) <= tolerated {
+		return nil, nil
 	}
-	last := crowded[len(crowded)-1]
 	// Report no risk if the routers can run in only one zone. The user has then accepted the risk of losing that zone.
-	if t.level == LevelZone && len(t.domains(routers, selectedBy(last))) < 2 {
-		return nil
+	if t.level == LevelZone && len(t.domains(routers, selectedBy(crowded[len(crowded)-1]))) < 2 {
+		return nil, nil
 	}
 	for _, pod := range crowded {
 		risk.Routers = append(risk.Routers, pod.Name)
 	}
+	return risk, crowded
+}
+
+func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
+	risk, crowded := t.crowded(ToleratedLosses(replicas), routers)
+	if risk == nil {
+		return nil
+	}
+	last := crowded[len(crowded)-1]
 	risk.Obstacle = t.obstacle(replicas, last, routers)
 	if risk.Obstacle != "" {
 		return risk

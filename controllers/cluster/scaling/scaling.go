@@ -105,7 +105,7 @@ func Next(s State) Step {
 	case s.Count > s.Size:
 		return s.wait(WaitForStop, s.find(func(p Pod) bool { return p.Ordinal >= s.Size }))
 	}
-	behind := s.find(func(p Pod) bool { return p.Serves && !p.HasLatestClusterSize })
+	behind := s.find(Pod.ServesWithOldClusterSize)
 	if s.ClusterSizePropagating && behind != nil {
 		return s.wait(WaitForSnapshot, behind)
 	}
@@ -168,7 +168,7 @@ func (s State) podsBeyondClusterSize(size int) int {
 // routers among which a majority is counted; that takes seconds. It waits for routers that do not serve only if at least
 // half of s.Count may still use an earlier number.
 func (s State) grow() Step {
-	behind := s.find(func(p Pod) bool { return p.Serves && !p.HasLatestClusterSize })
+	behind := s.find(Pod.ServesWithOldClusterSize)
 	switch {
 	case behind != nil:
 		return s.wait(WaitForSnapshot, behind)
@@ -185,6 +185,9 @@ func (s State) grow() Step {
 // MayHaveOldClusterSize reports whether the pod may be running a router that still computes its majority from an earlier number of
 // routers.
 func (p Pod) MayHaveOldClusterSize() bool { return (p.Scheduled || p.Runs) && !p.HasLatestClusterSize }
+
+// ServesWithOldClusterSize reports whether the pod's router serves, and has not confirmed the latest cluster size.
+func (p Pod) ServesWithOldClusterSize() bool { return p.Serves && !p.HasLatestClusterSize }
 
 // includeNewestRouter returns the scaling step that follows the addition of a pod: it raises s.Count, the number of routers
 // among which a majority is counted, to the StatefulSet's replicas. It first waits until the new router has connected to the
@@ -216,7 +219,7 @@ func (s State) shrink() Step {
 	last := s.find(func(p Pod) bool { return p.Ordinal == s.Size-1 })
 	stop := Step{Size: s.Size - 1, Count: s.Count, Wait: WaitForStop, Pod: last.Name}
 	remaining := s.countPods(func(p Pod) bool { return p.Serves && p.Ordinal < last.Ordinal })
-	behind := s.find(func(p Pod) bool { return p.Serves && !p.HasLatestClusterSize })
+	behind := s.find(Pod.ServesWithOldClusterSize)
 	switch {
 	case !last.Serves:
 		return stop

@@ -52,6 +52,7 @@ func (r *Router) setNodePeers() {
 	peers := r.peers
 	peers.Replicas = cmp.Or(peers.Replicas, r.partitioning.Size)
 	r.node.SetPeers(peers)
+	r.roster.expect(cmp.Or(r.partitioning.Size, peers.Replicas), peers.NamePrefix)
 }
 
 // applyClusterSize applies the documents again if a change of the peers file has changed the size of the cluster. r.applyMu

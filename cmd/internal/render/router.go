@@ -185,10 +185,7 @@ func shortHash(hash string) string { return hash[:min(len(hash), 8)] }
 // the WampCluster's conditions from the same reports, but it may not be running.
 func findings(c *routers.Cluster, all []Router, now time.Time) []string {
 	out := noResponseFindings(all)
-	states := map[string]*v1alpha1.RouterReplicaState{}
-	for name, state := range c.States {
-		states[name] = state.Router
-	}
+	states := c.RouterStates()
 	for _, r := range all {
 		if !r.Responded {
 			continue

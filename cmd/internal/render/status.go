@@ -23,6 +23,8 @@ type Status struct {
 	// Ready is true if the WampCluster's Ready condition is True for its current generation. Without Kubernetes, it is
 	// derived from the routers' reports.
 	Ready bool `json:"ready"`
+	// Verdict is whether the routers serve, going by their own reports.
+	Verdict view.Verdict `json:"verdict"`
 	// NeedsAttention is true if the cluster has a problem that makes "status --check" fail.
 	NeedsAttention bool `json:"needsAttention"`
 	// OperatorSeen is set only if no operator is active in the namespace. It is the time at which an operator was last
@@ -88,6 +90,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	if !c.OperatorLastSeen.IsZero() {
 		s.OperatorSeen = &c.OperatorLastSeen
 	}
+	s.Verdict = c.Verdict()
 	s.Findings = stalenessWarnings(c, s.Replicas, now)
 	s.Findings = append(s.Findings, findings(c, s.Routers, now)...)
 	refused, refusedElsewhere := refusedServices(c)
@@ -165,10 +168,7 @@ func (s *Status) needsAttention(c *routers.Cluster) bool {
 }
 
 func risks(c *routers.Cluster) []view.Problem {
-	states := map[string]*v1alpha1.RouterReplicaState{}
-	for name, state := range c.States {
-		states[name] = state.Router
-	}
+	states := c.RouterStates()
 	live := view.MergeAllServices(c.States)
 	var services []v1alpha1.RouterServiceState
 	for _, id := range slices.Sorted(maps.Keys(live)) {
@@ -298,6 +298,10 @@ func (s *Status) headline() string {
 
 // Write prints the status as text and tables.
 func (s *Status) Write(w io.Writer) error {
+	if s.Verdict.Headline != "" {
+		fmt.Fprintln(w, s.Verdict.Headline)
+		fmt.Fprintln(w, wrapped("  ", s.Verdict.Text))
+	}
 	fmt.Fprintln(w, s.headline())
 	for i := range s.Conditions {
 		label := "\nThen: "

@@ -113,6 +113,10 @@ const (
 	CauseFailback ActiveCause = "Failback"
 	// CauseInstanceDrained means that the previous callee was drained by an entry of traffic with percent 0.
 	CauseInstanceDrained ActiveCause = "InstanceDrained"
+	// CauseJobFailed means that the job of the previous callee kept failing.
+	CauseJobFailed ActiveCause = "JobFailed"
+	// CauseLoadFailed means that the previous callee could not load its state.
+	CauseLoadFailed ActiveCause = "LoadFailed"
 )
 
 // LeaseState is the state of the lease for background work. It is empty if the active callee has no lease.
@@ -137,7 +141,7 @@ type ActiveChange struct {
 	// +optional
 	To string `json:"to,omitempty"`
 	// cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
-	// Switchover, Failback or InstanceDrained.
+	// Switchover, Failback, InstanceDrained, JobFailed or LoadFailed.
 	Cause ActiveCause `json:"cause"`
 }
 

@@ -26,6 +26,7 @@ const sameChangeTolerance = 2 * time.Second
 // unplannedCauses lists the causes for which a change of the active callee is reported as a Warning event.
 var unplannedCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
+	v1alpha1.CauseJobFailed, v1alpha1.CauseLoadFailed,
 }
 
 // newChanges returns the changes of the active callee that are later than status.LastActiveChange. The status is the only

@@ -52,6 +52,8 @@ const (
 	// a port or process id can change at each start. A blocked event loop can look like a crash. Its alert is
 	// `WampServiceUnstable`. See docs/failover.md#instance-names.
 	CalleeCrashes Reason = "CalleeCrashes"
+	// StateFails means that a load or save of `while_active` has failed in the last minute. Its alert is `WampServiceUnstable`.
+	StateFails Reason = "StateFails"
 	// JobFails means that a job has failed three times in a row, at most a minute apart. Its alert is `WampServiceUnstable`.
 	JobFails Reason = "JobFails"
 	// JobLostEvents means that a job has provably missed an event in the last five minutes. Its alert is `WampJobLostEvents`.
@@ -81,7 +83,7 @@ const (
 // bySeverity lists the reasons for problems, the most severe first.
 var bySeverity = []Reason{
 	RouterFull, AuthenticatorMissing, AuthenticatorSilent, NoCallee, NoUsableCallee, ProceduresMissing,
-	CalleeFrozen, CallsUnserved, CallsDenied, CallsFail, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
+	CalleeFrozen, CallsUnserved, CallsDenied, CallsFail, StateFails, JobLostEvents, JobFails, JobNotRunning, JobBehindHistory,
 	CalleeCrashes, CallsSlow, CalleeRefused, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited,
 }
 

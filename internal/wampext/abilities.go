@@ -23,6 +23,7 @@ const (
 	addressedCallsKey     = "x_addressed_calls"
 	resumesKey            = "x_resumes"
 	reportsActivityKey    = "x_reports_activity"
+	keepsStateKey         = "x_keeps_state"
 
 	seconds      = "s"
 	milliseconds = "ms"
@@ -54,6 +55,8 @@ type Abilities struct {
 	Resumes bool
 	// ReportsActivity is true if a callee can ask whether it is the active instance; see activity.go.
 	ReportsActivity bool
+	// KeepsState is true if handovers can wait for an instance's load and save; see state.go.
+	KeepsState bool
 }
 
 // Announce adds the abilities to WELCOME.Details.
@@ -65,6 +68,7 @@ func (a Abilities) Announce(details map[string]any) {
 	details[addressedCallsKey] = a.AddressedCalls
 	details[resumesKey] = a.Resumes
 	details[reportsActivityKey] = a.ReportsActivity
+	details[keepsStateKey] = a.KeepsState
 	if a.MaxMessageSize > 0 {
 		details[maxMessageSizeKey] = a.MaxMessageSize
 	}
@@ -81,7 +85,7 @@ func (a Abilities) Announce(details map[string]any) {
 // too large. Add a new key at the front, so that a client with a small message size limit keeps the keys that earlier
 // releases sent.
 var withdrawalOrder = []string{
-	reportsActivityKey, resumesKey, addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey,
+	keepsStateKey, reportsActivityKey, resumesKey, addressedCallsKey, tokenExpiresInKey, marksTimeoutsKey, drainsPublicationsKey, maxMessageSizeKey,
 	heartbeatsKey, marksRefusalsKey, timeoutUnitKey,
 }
 
@@ -109,6 +113,7 @@ func ReadAbilities(details wamp.Dict) Abilities {
 	addresses, _ := details.Bool(addressedCallsKey)
 	resumes, _ := details.Bool(resumesKey)
 	reportsActivity, _ := details.Bool(reportsActivityKey)
+	keepsState, _ := details.Bool(keepsStateKey)
 	return Abilities{
 		Heartbeats:         heartbeats,
 		MarksRefusals:      marks,
@@ -120,6 +125,7 @@ func ReadAbilities(details wamp.Dict) Abilities {
 		AddressedCalls:     addresses,
 		Resumes:            resumes,
 		ReportsActivity:    reportsActivity,
+		KeepsState:         keepsState,
 	}
 }
 

@@ -11,6 +11,9 @@ import "github.com/wamp-operator/wamp-operator/router/wamp"
 const (
 	// ReportActivityKey is the option of REGISTER that asks for notices.
 	ReportActivityKey = "x_report_activity"
+	// LostSessionKey is the option of REGISTER with the id of the last session in which the instance was active. The election
+	// is undecided while that session still counts as the active callee.
+	LostSessionKey = "x_lost_session"
 	// ActivityTopic is Details.topic of a notice, which is an EVENT with the subscription id StopSubscription.
 	ActivityTopic = "wamp.session.on_activity"
 )
@@ -35,11 +38,17 @@ type ActivityNotice struct {
 	Procedure string
 	Match     string
 	Activity  Activity
+	// Undecided is true for a Standby that is new or has just been active, while it may be about to become active. Another notice
+	// follows.
+	Undecided bool
 }
 
 // Event returns the notice as a message.
 func (n ActivityNotice) Event(format wamp.Format) wamp.Message {
 	details := map[string]any{"topic": ActivityTopic, "procedure": n.Procedure, "match": n.Match, "state": string(n.Activity)}
+	if n.Undecided {
+		details["undecided"] = true
+	}
 	return wamp.Message{Type: wamp.Event, ID: StopSubscription, Publication: 1, Dict: wamp.MustDict(format, details)}
 }
 
@@ -52,5 +61,6 @@ func ReadActivityNotice(m *wamp.Message) (ActivityNotice, bool) {
 	procedure, _ := m.Dict.Str("procedure")
 	match, _ := m.Dict.Str("match")
 	state, _ := m.Dict.Str("state")
-	return ActivityNotice{Procedure: procedure, Match: match, Activity: Activity(state)}, topic == ActivityTopic
+	undecided, _ := m.Dict.Bool("undecided")
+	return ActivityNotice{Procedure: procedure, Match: match, Activity: Activity(state), Undecided: undecided}, topic == ActivityTopic
 }

@@ -15,6 +15,7 @@ const (
 	Returned                     // the active instance has reconnected to another router
 	Left                         // the registration of the active instance has ended
 	Drained                      // the active instance is drained, barred or about to stop
+	Failed                       // the load or the job of the active instance keeps failing
 	Healthier                    // the standby has better health
 	MoreComplete                 // the standby has a better set of procedures than the active instance
 	Newer                        // the policy is "last", and the standby has registered later
@@ -63,11 +64,12 @@ type Rule struct {
 
 // rules is the table of handovers, which docs/failover.md summarizes for users.
 var rules = [reasonCount]Rule{
-	Regrouped:      {Urgency: 12, Waits: LongCalls, Reelects: true},
-	Requested:      {Urgency: 11, Waits: LongCalls, NeedsAllProcedures: true},
-	Returned:       {Urgency: 10, Waits: OpenCalls},
-	Left:           {Urgency: 9, Waits: OpenCalls, FollowsPolicy: true},
-	Drained:        {Urgency: 8, Waits: LongCalls},
+	Regrouped:      {Urgency: 13, Waits: LongCalls, Reelects: true},
+	Requested:      {Urgency: 12, Waits: LongCalls, NeedsAllProcedures: true},
+	Returned:       {Urgency: 11, Waits: OpenCalls},
+	Left:           {Urgency: 10, Waits: OpenCalls, FollowsPolicy: true},
+	Drained:        {Urgency: 9, Waits: LongCalls},
+	Failed:         {Urgency: 8, Waits: LongCalls, NeedsAllProcedures: true},
 	Healthier:      {Urgency: 7, Waits: LongCalls, NeedsAllProcedures: true, FollowsPolicy: true},
 	MoreComplete:   {Urgency: 6, Waits: LongCalls},
 	Newer:          {Urgency: 5, Waits: LongCalls, NeedsAllProcedures: true, FollowsPolicy: true},
@@ -111,12 +113,14 @@ func appendHandovers(due []Handover, reasons Reasons, standby Instance) []Handov
 // reasonsToYieldTo returns the reasons for which standby may replace the active instance a.
 func (a *Active) reasonsToYieldTo(standby Instance, last bool) Reasons {
 	joinedLater := standby.Position > a.MaxPositionAtActivation
-	mayChallenge := standby.Health == Healthy && (joinedLater || !a.ForcedDespiteMissingProcedures)
+	isFit := standby.Health == Healthy && !standby.Failing
+	mayChallenge := isFit && (joinedLater || !a.ForcedDespiteMissingProcedures)
 	mayOutrank := mayChallenge && (a.Incomplete || !standby.Incomplete) && (joinedLater || !a.ChosenBySwitchover)
 	return Reasons{
 		Requested:    standby.SwitchoverRequested && standby.Health == Healthy,
 		Left:         a.Left,
 		Drained:      a.Drained && standby.Health <= Leaving,
+		Failed:       a.Failing && isFit,
 		Healthier:    standby.Health < a.Health,
 		MoreComplete: mayChallenge && standby.SupersedesActive,
 		Newer:        mayOutrank && last && standby.Rank == a.Rank && !standby.RankDisputed && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation,

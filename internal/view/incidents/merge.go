@@ -483,7 +483,8 @@ func (c *Change) isFailure() bool {
 		return c.ExitKind == Crashed
 	}
 	switch c.Cause {
-	case v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned:
+	case v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
+		v1alpha1.CauseJobFailed, v1alpha1.CauseLoadFailed:
 		return true
 	default:
 		return c.Kind == RouterLost || c.Kind == OutageBegan

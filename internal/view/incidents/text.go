@@ -35,6 +35,8 @@ var causes = map[v1alpha1.ActiveCause]string{
 	v1alpha1.CauseSwitchover:      "switchover",
 	v1alpha1.CauseFailback:        "failback",
 	v1alpha1.CauseInstanceDrained: "the instance was drained",
+	v1alpha1.CauseJobFailed:       "its job kept failing",
+	v1alpha1.CauseLoadFailed:      "the instance could not load its state",
 }
 
 // causeText returns a phrase that explains why the active instance changed, or "".

@@ -44,6 +44,8 @@ type calleeSide struct {
 	// It is complete while byServiceVersion equals Realm.DeclaredVersion.
 	byService        map[string]map[*registration]struct{}
 	byServiceVersion uint64
+	// awaitedElections is nil until an election of the callee is undecided, or the callee names a lost session.
+	awaitedElections *awaitedElections
 	// burst is nil unless the session waits for the answers to REGISTERs of new procedures.
 	burst *registerBurst
 	// uris accounts for the memory of the registered URIs. It is nil before the first REGISTER.

@@ -2,10 +2,12 @@ package dealer
 
 import (
 	"sync"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // This file sends the notices from which a callee learns whether it is the active instance. Package wampext describes them.
@@ -16,6 +18,7 @@ type activity uint8
 const (
 	noElection activity = iota
 	standby
+	undecided // a standby that is new or has just been active, and may be about to become active
 	elected
 	poolMember
 )
@@ -23,6 +26,7 @@ const (
 var activityNames = [...]wampext.Activity{
 	noElection: wampext.NoElection,
 	standby:    wampext.Standby,
+	undecided:  wampext.Standby,
 	elected:    wampext.Active,
 	poolMember: wampext.Active,
 }
@@ -101,10 +105,60 @@ func (cl *calleeSide) reportActivity(reg *registration) {
 	election := cl.dealer.realm.ElectionOf(reg.match, reg.uri)
 	cl.listUnderService(reg, election.Key.ServiceID())
 	now := cl.activityIn(election)
+	if now == standby && reg.activity != standby && cl.isUndecided(reg) {
+		now = undecided
+		cl.recheckSoon(reg)
+	}
 	if now != reg.activity {
 		reg.activity = now
 		cl.sendActivity(reg, activityNames[now])
 	}
+}
+
+// awaitedElections holds a callee's registrations whose election is undecided. They are polled, because no event signals each
+// decision: the callee may be drained meanwhile, or a link may return.
+type awaitedElections struct {
+	// registrations is not empty exactly while a check is scheduled.
+	registrations map[*registration]struct{}
+	lostSession   wamp.ID
+}
+
+// undecidedPoll is how often an undecided election is checked.
+const undecidedPoll = 50 * time.Millisecond
+
+func (cl *calleeSide) undecided() *awaitedElections {
+	if cl.awaitedElections == nil {
+		cl.awaitedElections = &awaitedElections{registrations: map[*registration]struct{}{}}
+	}
+	return cl.awaitedElections
+}
+
+// isUndecided reports whether the callee may be about to become active for reg. Called with mu held.
+func (cl *calleeSide) isUndecided(reg *registration) bool {
+	var lost wamp.ID
+	if cl.awaitedElections != nil {
+		lost = cl.awaitedElections.lostSession
+	}
+	return cl.session.Open() && cl.dealer.realm.IsUndecided(reg.id, cl.session.ID, lost)
+}
+
+// recheckSoon makes reportActivity run for reg again. Called with mu held.
+func (cl *calleeSide) recheckSoon(reg *registration) {
+	awaited := cl.undecided()
+	if len(awaited.registrations) == 0 {
+		time.AfterFunc(undecidedPoll, func() {
+			cl.mu.Lock()
+			defer cl.mu.Unlock()
+			due := awaited.registrations
+			awaited.registrations = map[*registration]struct{}{}
+			for reg := range due {
+				if cl.registrations[reg.id] == reg {
+					cl.reportActivity(reg)
+				}
+			}
+		})
+	}
+	awaited.registrations[reg] = struct{}{}
 }
 
 // listUnderService moves reg within byService, or removes it if service is "". Called with mu held.
@@ -154,6 +208,6 @@ func (cl *calleeSide) sendActivity(reg *registration, state wampext.Activity) {
 	if cl.sessionEnded || !cl.session.Open() {
 		return
 	}
-	notice := wampext.ActivityNotice{Procedure: reg.uri, Match: reg.match.String(), Activity: state}
+	notice := wampext.ActivityNotice{Procedure: reg.uri, Match: reg.match.String(), Activity: state, Undecided: reg.activity == undecided}
 	_ = send(cl.session, nil, notice.Event(cl.session.Format())) // a closed connection makes the instance inactive anyway
 }

@@ -48,6 +48,7 @@ type Realm interface {
 	Pool(match wamp.Match, uri string) *callsettings.Pool
 	CoveredBy(match wamp.Match, uri string) (wamp.ID, bool)
 	ElectionOf(match wamp.Match, uri string) cluster.Election
+	IsUndecided(registration, session, lost wamp.ID) bool
 	DeclaredVersion() uint64
 	HasLease(match wamp.Match, uri string) bool
 	NoteRevoked(session wamp.ID, match wamp.Match, uri string)

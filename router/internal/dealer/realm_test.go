@@ -42,6 +42,8 @@ func (*realm) Waits(uint64) bool                            { return false }
 func (*realm) CoveredBy(wamp.Match, string) (wamp.ID, bool) { return 0, false }
 func (*realm) HasLease(wamp.Match, string) bool             { return true }
 
+func (*realm) IsUndecided(_, _, _ wamp.ID) bool { return false }
+
 func (*realm) ElectionOf(wamp.Match, string) cluster.Election { return cluster.Election{} }
 
 func (*realm) DeclaredVersion() uint64 { return 0 }

@@ -11,6 +11,8 @@ import (
 type JobEvent struct {
 	Kind    JobEventKind
 	Session wamp.ID
+	// Instance is the instance name or the authid of the session. It is empty for JobReportsProgress.
+	Instance string
 	// Realm, Match and URI identify the procedure or service whose lease the call concerns.
 	Realm string
 	Match wamp.Match
@@ -39,6 +41,11 @@ const (
 	// JobReportsProgress is the kind of event that says how far a job has read its topics, if it reads any. Every call of a
 	// lease procedure causes such an event.
 	JobReportsProgress
+	// LoadFailed and SaveFailed mean that the instance has reported a failed load or save of its state.
+	LoadFailed
+	SaveFailed
+	// SaveOverdue means that a handover has stopped waiting for the instance's save.
+	SaveOverdue
 )
 
 // MaxProgressTopics is the most topics for which one lease call can report a job's progress. Further topics are ignored.

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/election"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
@@ -93,7 +95,7 @@ func (m *Meta) startLease(a *arguments, done func(wamp.Payload, error)) {
 		done(wamp.Payload{}, err)
 		return
 	}
-	wait, err := a.boolean("wait")
+	request, err := a.leaseRequest(target.procedure)
 	if err != nil {
 		done(wamp.Payload{}, err)
 		return
@@ -103,11 +105,10 @@ func (m *Meta) startLease(a *arguments, done func(wamp.Payload, error)) {
 		return
 	}
 	format := a.caller.Format()
-	request := election.LeaseRequest{Procedure: target.procedure, Session: a.caller.ID, Wait: wait, Age: a.caller.Waited()}
 	running := runningJobsOf(a.caller)
 	job := session.JobOf(a.payload)
 	caller := a.caller
-	m.noteJobFailure(a, target.procedure)
+	request.JobFailed = m.noteJobFailure(a, target.procedure)
 	m.realm.Lease(request, func(l election.LeaseResult) {
 		m.noteLease(caller, target.procedure, &l)
 		running.Set(job, l.Held)
@@ -127,6 +128,22 @@ func (m *Meta) startLease(a *arguments, done func(wamp.Payload, error)) {
 	m.reportJobProgress(a, target.procedure) // last, so that this work cannot delay the renewal of the lease
 }
 
+// leaseRequest parses the keyword arguments of a request for the lease of procedure.
+func (a *arguments) leaseRequest(procedure registry.ProcedureKey) (r election.LeaseRequest, err error) {
+	r = election.LeaseRequest{Procedure: procedure, Session: a.caller.ID, Age: a.caller.Waited()}
+	token, _, err := a.str(keywordOnly, "token", false)
+	if err != nil || len(token) > wampext.MaxLeaseToken || !utf8.ValidString(token) {
+		return r, a.invalid("token", "must be a text of at most %d bytes", wampext.MaxLeaseToken)
+	}
+	r.Token = strings.Clone(token)
+	r.Ended, err = a.term("ended")
+	if err != nil {
+		return r, err
+	}
+	r.Wait, err = a.boolean("wait")
+	return r, err
+}
+
 // runningJobsOf returns s.RunningJobs, which it creates on first use. Only the goroutine that reads the session's connection
 // may call it.
 func runningJobsOf(s *session.Session) *session.RunningJobs {
@@ -141,9 +158,9 @@ func (m *Meta) releaseLease(a *arguments) (result, error) {
 	target, err := m.leaseTarget(a)
 	if err == nil && target.exists() {
 		runningJobsOf(a.caller).Set(session.JobOf(a.payload), false)
-		m.noteJobFailure(a, target.procedure)
+		failed := m.noteJobFailure(a, target.procedure)
 		m.noteJob(JobReleased, a.caller, target.procedure)
-		m.realm.ReleaseLease(target.procedure, a.caller.ID)
+		m.realm.ReleaseLease(target.procedure, a.caller.ID, failed)
 		m.reportJobProgress(a, target.procedure)
 	}
 	return result{}, err

@@ -8,7 +8,7 @@ import (
 
 // startLeave begins a call of wamp.service.leave.
 func (m *Meta) startLeave(caller *session.Session, done func(wamp.Payload, error)) {
-	m.realm.HandOver(caller.ID, func(accepted bool) {
+	m.realm.Leave(caller.ID, func(accepted bool) {
 		if !accepted {
 			done(wamp.Payload{}, &registry.Error{URI: wamp.ErrUnavailable, Message: "an earlier wamp.service.leave of this session has no answer yet"})
 			return

@@ -133,7 +133,9 @@ func (empty) ServiceOf(wamp.Match, string) string                               
 func (empty) Services() []string                                                           { return nil }
 func (empty) Followers(string) []registry.ProcedureInfo                                    { return nil }
 func (empty) Lease(election.LeaseRequest, func(election.LeaseResult))                      {}
-func (empty) ReleaseLease(registry.ProcedureKey, wamp.ID)                                  {}
-func (empty) HandOver(wamp.ID, func(bool))                                                 {}
+func (empty) ReleaseLease(registry.ProcedureKey, wamp.ID, bool)                            {}
+func (empty) KeepState(election.StateRequest)                                              {}
+func (empty) ReportState(election.StateReport)                                             {}
+func (empty) Leave(wamp.ID, func(bool))                                                    {}
 func (empty) StartSwitchover(control.Switchover, func(election.SwitchoverResult)) func()   { return nil }
 func (empty) Addressees(string) ([]wampext.Addressee, error)                               { return nil, nil }

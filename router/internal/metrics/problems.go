@@ -12,7 +12,7 @@ import (
 var (
 	descProblem = describe("problem", "1 for each current problem of a declared procedure or service, as wamp status shows them. "+
 		"The reasons are NoCallee, NoUsableCallee, ProceduresMissing, CallsUnserved, CallsFail, CallsSlow, PolicyDiffers, "+
-		"CalleesFailing, CalleeFrozen, CalleeRefused, StandbyMissing, GuaranteeLimited, CallsDenied, JobFails, JobNotRunning and CalleeCrashes. "+
+		"CalleesFailing, CalleeFrozen, CalleeRefused, StandbyMissing, GuaranteeLimited, CallsDenied, StateFails, JobFails, JobNotRunning and CalleeCrashes. "+
 		"JobBehindHistory and JobLostEvents concern a job that reads events. "+
 		"AuthenticatorMissing and AuthenticatorSilent are problems of a realm, as is CalleeFrozen for undeclared procedures. "+
 		"RouterFull is a problem of the router itself, and has no other labels.", "realm", "wamp_service", "procedure", "match", "reason")

@@ -183,7 +183,7 @@ var descActiveChanges = describe("procedure_active_changes_total", "Changes of t
 var activeCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseRegistered, v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected,
 	v1alpha1.CauseRecovered, v1alpha1.CauseDrain, v1alpha1.CauseNotReturned, v1alpha1.CauseSwitchover, v1alpha1.CauseFailback,
-	v1alpha1.CauseInstanceDrained,
+	v1alpha1.CauseInstanceDrained, v1alpha1.CauseJobFailed, v1alpha1.CauseLoadFailed,
 }
 
 // collectActiveChanges emits how often each procedure's active callee has changed, by cause. For a procedure with

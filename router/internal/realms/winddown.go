@@ -55,9 +55,13 @@ func (h *handler) windDown(ctx context.Context) {
 	d := departure.New(mover, now, deadline, h.session.RepeatsCalls())
 	next := closeDelay{session: plain}
 	mayEnd := func() bool {
+		if h.stateDelaysDeparture(false) {
+			plain.Hold(false) // the save may need calls, and its report is one
+			return false
+		}
 		now := time.Now()
 		next.observe(now)
-		return d.Step(now) && !next.expectsAnotherCall(now)
+		return d.Step(now) && !next.expectsAnotherCall(now) && !h.stateDelaysDeparture(true)
 	}
 	if !mayEnd() {
 		poll(ctx, mayEnd)
@@ -99,6 +103,11 @@ func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 		h.set.Log.Warn("ending a session whose job has not stopped within three quarters of the time left by drainTimeout or by its token",
 			"session", h.session.ID, "realm", h.realm.Name, "waited", time.Since(began).Round(time.Millisecond))
 	}
+}
+
+// stateDelaysDeparture reports whether the session must stay until its state is saved; see cluster.Node.DelaysDeparture.
+func (h *handler) stateDelaysDeparture(commit bool) bool {
+	return h.keepsState.Load() && h.set.Node.DelaysDeparture(h.session.ID, commit)
 }
 
 // withdrawRegistrations ends the registrations of a session right before its GOODBYE.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/majority"
 	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // entryState holds a callee's failover and election state. Entry refers to it by pointer because most callees have none.
@@ -266,6 +267,35 @@ func (l *CalleeList) Target() *Entry {
 		return e
 	}
 	return l.Find(func(e *Entry) bool { return e.Member.Up.Load() })
+}
+
+// Candidacy returns the entry that holds the election state of the callee e, or nil. For a procedure of a service, that is the
+// session's entry in the service's list.
+func (l *CalleeList) Candidacy(e *Entry) *Entry {
+	_, candidacy := l.electionEntry(e)
+	return candidacy
+}
+
+// ActiveCandidate is like [CalleeList.Active], but for a procedure of a service it returns the entry in the service's list.
+// That instance need not have the procedure.
+func (l *CalleeList) ActiveCandidate() *Entry {
+	if l.service != nil {
+		return l.service.list.Load().Holder()
+	}
+	return l.Active()
+}
+
+// IsUndecided reports whether the callee own may be about to become active, because it is eligible and no other instance
+// serves. own is nil if it has not registered yet. lost is a session of the same instance that has ended, or 0.
+func (l *CalleeList) IsUndecided(own *Entry, lost wamp.ID) bool {
+	if own != nil && (own.Left() || cmp.Or(l.Candidacy(own), own).Standing().Drained) {
+		return false
+	}
+	active := l.ActiveCandidate()
+	if active == nil || active.Left() || !active.Member.Up.Load() {
+		return true
+	}
+	return active.Session == lost || own != nil && active.Session == own.Session
 }
 
 // Paused reports whether calls for e must wait, because e is reconnecting, is handing over, or is not active yet.

@@ -23,7 +23,7 @@ const (
 	Standby    Phase = iota
 	Claiming         // the callee's router collects the other routers' votes
 	Active           // the callee gets the calls
-	Finishing        // the callee gets no new calls, but is not replaced yet
+	Finishing        // the callee is elected, but gets no new calls: it is being replaced, or loads its state
 	HandedOver       // the callee waits until its successor is active
 )
 
@@ -48,6 +48,8 @@ const (
 	Returned    Cause = "Returned"
 
 	InstanceDrained Cause = "InstanceDrained"
+	JobFailed       Cause = "JobFailed"
+	LoadFailed      Cause = "LoadFailed"
 )
 
 // Standing is the health and failover state of one registration. It is the zero value for most registrations. The key 41 is
@@ -111,6 +113,12 @@ type Standing struct {
 	// Paused is true while a handover waits for this procedure's open calls, and the active instance still serves its other
 	// procedures. New calls wait as in phase Finishing.
 	Paused bool `cbor:"34,keyasint,omitempty"`
+	// Failing is true while the instance backs off after failures of its load or its job.
+	Failing bool `cbor:"50,keyasint,omitempty"`
+	// KeepsState is true if the instance loads and saves state. KeepsEvents is true once it has been told to keep its events,
+	// because it is the Heir of the active callee.
+	KeepsState  bool `cbor:"51,keyasint,omitempty"`
+	KeepsEvents bool `cbor:"52,keyasint,omitempty"`
 
 	Tenure
 }
@@ -154,13 +162,19 @@ type Tenure struct {
 	// Obsolete is true once the procedure has lost its election during this tenure. The tenure then lasts only until the calls
 	// with its term have ended, even if the election returns. It is cleared with the tenure.
 	Obsolete bool `cbor:"43,keyasint,omitempty"`
+	// StateProcedure is the procedure whose election the callee's state follows, if it keeps state.
+	StateProcedure ProcedureKey `cbor:"55,keyasint,omitzero"`
+	// Saving is true in the last step of a handover, in which the callee saves its state. Heir is then the stamp of the planned
+	// successor, or 0.
+	Saving bool   `cbor:"53,keyasint,omitempty"`
+	Heir   uint64 `cbor:"54,keyasint,omitempty"`
 }
 
 // Succession converts s to a succession.Instance, the input for choosing the next active callee.
 func (s *Standing) Succession(stamp uint64, health int) succession.Instance {
 	return succession.Instance{
 		Stamp: stamp, Position: cmp.Or(s.Place, stamp), Health: succession.Health(health),
-		Incomplete: s.Incomplete, Rank: s.Rank, FailbackDelayPassed: s.Settled,
+		Failing: s.Failing, Incomplete: s.Incomplete, Rank: s.Rank, FailbackDelayPassed: s.Settled,
 	}
 }
 

@@ -38,7 +38,8 @@ type Jobs struct {
 	lastHeld map[view.Subject]time.Time
 	// eventGaps holds the recent reports that a background job may have missed events, keyed by the procedure whose lease
 	// the job uses.
-	eventGaps map[registry.ProcedureKey][]view.JobProgress
+	eventGaps     map[registry.ProcedureKey][]view.JobProgress
+	stateFailures map[stateFailureKey]view.FailureSeries
 }
 
 type jobKey struct {
@@ -63,10 +64,11 @@ type refusedJob struct {
 // NewJobs returns an empty Jobs.
 func NewJobs() *Jobs {
 	return &Jobs{
-		accepted:  map[jobKey]*job{},
-		refused:   map[wamp.ID]*refusedJob{},
-		released:  map[registry.ProcedureKey]bool{},
-		eventGaps: map[registry.ProcedureKey][]view.JobProgress{},
+		accepted:      map[jobKey]*job{},
+		refused:       map[wamp.ID]*refusedJob{},
+		released:      map[registry.ProcedureKey]bool{},
+		eventGaps:     map[registry.ProcedureKey][]view.JobProgress{},
+		stateFailures: map[stateFailureKey]view.FailureSeries{},
 	}
 }
 
@@ -76,6 +78,10 @@ func (j *Jobs) Note(e meta.JobEvent) {
 	key := jobKey{e.Session, registry.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
 	if e.Kind == meta.JobReportsProgress {
 		j.noteProgress(key, e.Readings)
+		return
+	}
+	if kind, ofState := stateFailureKinds[e.Kind]; ofState {
+		j.noteStateFailure(stateFailureKey{key.procedure, kind}, e.Instance, now)
 		return
 	}
 	j.mu.Lock()
@@ -165,7 +171,7 @@ func (j *Jobs) current(now time.Time) (map[jobKey]job, map[wamp.ID]refusedJob) {
 func (j *Jobs) find(r *Reporter) []view.Problem {
 	now := time.Now()
 	accepted, refused := j.current(now)
-	var found []view.Problem
+	found := j.stateProblems(r, now)
 	waiting := map[view.Subject]jobKey{} // for each service or procedure, the job that has waited longest for the lease
 	held := map[view.Subject]bool{}
 	for key, one := range accepted {

@@ -179,6 +179,7 @@ func (s *Session) welcomeDetails() map[string]any {
 		AddressedCalls:     true,
 		Resumes:            true,
 		ReportsActivity:    true,
+		KeepsState:         true,
 		MaxMessageSize:     s.conn.ReceiveLimit(),
 		TokenExpiresIn:     s.tokenExpiresIn(),
 	}.Announce(details)

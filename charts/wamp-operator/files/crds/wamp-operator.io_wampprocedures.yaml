@@ -951,7 +951,7 @@ spec:
                   cause:
                     description: |-
                       cause is Registered, CalleeLeft, RouterLost, Unreachable, Ejected, Recovered, Drain, NotReturned,
-                      Switchover, Failback or InstanceDrained.
+                      Switchover, Failback, InstanceDrained, JobFailed or LoadFailed.
                     type: string
                   from:
                     description: from is the previous active callee, in the format

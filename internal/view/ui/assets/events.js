@@ -24,6 +24,8 @@ const causes = {
   Switchover: "switchover",
   Failback: "failback",
   InstanceDrained: "the callee was drained",
+  JobFailed: "the job kept failing",
+  LoadFailed: "the callee could not load its state",
 };
 
 /**

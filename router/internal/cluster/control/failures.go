@@ -44,7 +44,9 @@ func (h *activeHistory) noteFailure(v *registry.CalleeList, cause registry.Cause
 		delete(h.failures, h.lastPreferredInstance)
 		delete(h.groupFailures, h.lastPreferredGroup)
 	}
-	if cause != registry.CalleeLeft && cause != registry.Unreachable && cause != registry.Ejected {
+	switch cause {
+	case registry.CalleeLeft, registry.Unreachable, registry.Ejected, registry.JobFailed, registry.LoadFailed:
+	default:
 		return
 	}
 	planned := cause == registry.CalleeLeft && !h.hasLastCrashed(v)

@@ -22,6 +22,11 @@ func (f *Failover) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID
 	f.m.EndStep()
 }
 
+// NoteJobFailed records that a local session is about to release its lease because its job has failed.
+func (f *Failover) NoteJobFailed(procedure registry.ProcedureKey, session wamp.ID) {
+	f.election.NoteJobFailed(procedure, session)
+}
+
 // RecallLeases asks a local session to release its leases before the router disconnects it, and keeps it from getting
 // new ones. It reports whether the session still holds any lease.
 func (f *Failover) RecallLeases(session wamp.ID) (lasts bool) {

@@ -48,7 +48,7 @@ type candidateState struct {
 	// reregistered is true if the active callee has unregistered and registered again, so that it is no longer the oldest
 	// under the policy first. It is cleared when no handover is due, and when the session is no longer active.
 	reregistered bool
-	// ejections counts how often this instance was replaced as the active instance because it failed several calls in a row.
+	// ejections counts how often this instance was replaced as the active instance because its calls, its load or its job failed.
 	// It is reset after the instance has been active for stableAfter.
 	ejections int
 	// partitionEndedAt is when this router regained contact with the other routers after a network partition.
@@ -65,6 +65,8 @@ type candidateState struct {
 	instanceInfo
 	permissionState
 	leaseState
+	keptState
+	backOff
 }
 
 // candidate is a temporary view of a local session in the election of an active instance, used while the session is
@@ -142,6 +144,7 @@ func (m *Machine) removeCandidateState(el *election, id wamp.ID) {
 	m.refuseRequests(s, func(Key) bool { return true })
 	m.stopLongCallWait(s, el.key, id)
 	m.noteHandedOver(el.key, id)
+	m.keepers.markDue(id)
 	delete(el.candidates, id)
 	delete(el.nonStandbys, id)
 	owner := m.sessions[id]
@@ -186,6 +189,8 @@ func (m *Machine) evaluate(c *candidate) {
 	}
 	m.endUnneededTemporaryTakeover(c)
 	m.attachToService(c)
+	m.applyKeptState(c)
+	m.updateFailing(c)
 	m.applyConfiguration(c)
 	c.next.Paused = m.isPaused(c)
 	// If the published state has changed, leave any phase transition to the next evaluation, which sees the updated callee

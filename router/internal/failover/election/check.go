@@ -67,7 +67,7 @@ func (m *Machine) checkPublishedPhase(el *election, e *registry.Entry) error {
 	rule := phases[s.phase]
 	_, tenured := el.nonStandbys[e.Session]
 	switch {
-	case record.Phase != rule.published:
+	case record.Phase != s.publishedPhase():
 		return fmt.Errorf("phase %v is published as %d", s.phase, record.Phase)
 	case tenured != (s.phase != Standby), s.phase == Standby && record.Tenure != registry.Tenure{}:
 		return fmt.Errorf("phase %v does not agree with the tenure", s.phase)
@@ -83,6 +83,8 @@ func (m *Machine) checkPublishedPhase(el *election, e *registry.Entry) error {
 		return errors.New("a tenure is in the wrong list, or has the wrong kind of scope")
 	case record.Obsolete && s.phase == Active:
 		return errors.New("an obsolete tenure is active")
+	case s.stage != stateless && !s.phase.isElected(), record.Saving != (s.stage >= alertingHeir), record.Saving && s.phase != Finishing:
+		return fmt.Errorf("phase %v does not agree with the stage %d of the state", s.phase, s.stage)
 	case record.Away && !record.Left:
 		return errors.New("a record is away and has not left")
 	}

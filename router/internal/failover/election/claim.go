@@ -23,7 +23,7 @@ const (
 // instance.
 func (m *Machine) mayRequestVotes(c *candidate) bool {
 	switch {
-	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
+	case !c.entry.Eligible(), m.isDeparting(c), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
 	// An edit of the WampService has removed some of the session's procedures, but their registrations still refer to the
 	// service. If the session were elected now, these procedures would get calls although the routers have not voted on
@@ -128,6 +128,9 @@ func (m *Machine) beginVoting(c *candidate) {
 	if t.Cause == registry.Registered {
 		t.Horizon = c.entry.Place()
 	}
+	if k := m.keeperOf(c); k != nil {
+		t.StateProcedure = k.procedure
+	}
 	c.cause = t.Cause
 	if c.previousTenure != nil {
 		c.cause = cmp.Or(c.previousTenure.Cause, registry.Registered)
@@ -148,6 +151,7 @@ func (m *Machine) countVotes(c *candidate) {
 		m.enter(c, Claiming)
 	case tenure.Won:
 		c.next.Cause = c.cause
+		m.beginLoad(c)
 		m.enter(c, Active)
 	}
 }

@@ -41,13 +41,13 @@
 //     preference and position. The holder's router computes all reasons for a handover that are due, and acts on the most
 //     urgent one that has a successor (handoverplan.go). The table in package succession says which calls it waits for.
 //     Without a holder, the router of the chosen candidate acts; a named successor comes first, then a candidate that
-//     resumes. A barred candidate never claims, and a drained one only as in rule 3.
+//     resumes. A barred candidate never claims, and a drained one only as in rule 3, or to save its state.
 //  2. Claim. The chosen candidate claims (claim.go). Package tenure decides whether it wins, and whether it gets the lease
 //     (lease.go). Package tenure proves P8 of docs/guarantees.md for any choice of candidate. A claim also waits for the
 //     votes of all reachable routers, for at most 2 s. A holder whose voters are only late is suspended, and keeps its term.
 //     A holder that loses its majority resumes.
 //  3. Handover. The holder's router always replaces the holder in the same steps: long calls finish (longcallwait.go), the job
-//     stops, the remaining calls finish, the tenure ends (handover.go). A session that is about to end requests a handover
+//     stops, the remaining calls finish, its state is saved (keptstate.go), the tenure ends (handover.go). A session that is about to end requests a handover
 //     (leave.go). If the declarations give the holder another scope, it takes these steps and resumes. If they merge
 //     elections into one service, the holders of these elections take each step together (grouping.go). Meanwhile a holder's
 //     session, even a drained one, may claim a single procedure of that service that has no holder, as a stand-in
@@ -64,16 +64,17 @@
 //     exclusiveness, and no timer.
 //
 // An instance is healthy if it is not drained, is not barred in favor of another role that has had an instance, has
-// registered all procedures, has a working job, and is connected to a router that may serve. Even a healthy instance is
+// registered all procedures, has a working load and job, and is connected to a router that may serve. Even a healthy instance is
 // subject to these refusals, bars, waits and back-offs:
 //
 //   - A claim waits for the last lease to end, and for an instance that is reconnecting (positions.go). In a strict election
 //     it needs a majority.
-//   - A handover waits for calls and the job. A failback, and a session that is leaving, can wait without limit. A
+//   - A handover waits for calls, the job and the save. A failback, and a session that is leaving, can wait without limit. A
 //     switchover fails if its successor is unfit, and without force if it times out (longcallwait.go, switchover.go).
 //   - A failback waits for failbackAfter, and a standby with more procedures for probationTime. Both times grow with
 //     failures (history.go).
-//   - A hung holder stays unless it is ejected. A holder whose job fails stays unless it belongs to a pool (pooljob.go).
+//   - A hung holder stays unless it is ejected. A holder whose load or job fails stays if all standbys are failing too
+//     (failing.go, pooljob.go).
 //     With the policy last, and when instances race to register with single, an instance that keeps crashing can take over
 //     after each restart. So can preferred instances whose ends look like a rolling release (see hasCrashed).
 //   - A role that may not register a listed procedure is barred, unless the router has seen it as the latest holder's role.

@@ -24,12 +24,16 @@ func (i ineligibility) applies() bool { return i != ineligibility{} }
 func isMarkedIneligible(e *registry.Entry) bool { return e.Standing().Drained }
 
 func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
+	lacksPermission := c.forbidden != forbiddenProcedures{}
+	if m.carriesState(c) {
+		return ineligibility{lacksPermission: lacksPermission}
+	}
 	return ineligibility{
 		// Ignore a share of 0 in spec.traffic if c.mainElection is set. An edit is then merging services, and c is an
 		// outgoing active instance that must temporarily serve this procedure, because its own open calls may be waiting for
 		// it.
 		drained:         !c.list.Open() && c.mainElection == nil && m.isDrainedBySpec(c.key, c.instance, c.authID),
-		lacksPermission: c.forbidden != forbiddenProcedures{},
+		lacksPermission: lacksPermission,
 		leaving:         m.isLeavingStandby(c),
 	}
 }

@@ -64,6 +64,7 @@ func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 func (m *Machine) ApplyDeclarations(procedures []*registry.Procedure) {
 	m.declared = m.readServices()
 	m.migrateHistories()
+	m.applyDeclarationsToKeepers()
 	for _, s := range m.sessions {
 		s.electionsByService = nil
 	}

@@ -18,9 +18,10 @@ import (
 //     longcallwait.go.
 //  2. Stopping: the job is asked to stop, and has finishWithin to release the lease. Calls are still delivered.
 //  3. Finishing: new calls wait until the open calls have ended. The open calls may still call their own service.
-//  4. The holder names its successor, claims again itself, or becomes a standby.
+//  4. A holder with state saves it; see keptstate.go.
+//  5. The holder names its successor, claims again itself, or becomes a standby.
 //
-// If the reason for the handover disappears before the last step, or a call turns out to be long in phase Finishing, the
+// If the reason for the handover disappears before the save or the last step, or a call turns out to be long in phase Finishing, the
 // holder becomes Active again, in the same term. At the timeout, a switchover without force fails, a failback keeps waiting,
 // and any other handover proceeds. A handover continues when the ejection that caused it expires; see ejection.go.
 
@@ -55,6 +56,8 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 		m.startTemporaryTakeovers(c)
 	}
 	switch {
+	case c.stage >= alertingHeir:
+		m.advanceSave(c, next, due)
 	case !due || !m.mayProceed(c, next):
 		if c.phase != Active {
 			m.enter(c, Active)
@@ -78,6 +81,8 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 			m.endStreams(c.callee(), m.openCallsOf(c).Streams(), ejectedReason)
 		}
 		m.poll(c)
+	case m.needsSave(c, next):
+		m.beginSave(c, next)
 	default:
 		m.completeHandover(c, next)
 	}
@@ -92,6 +97,8 @@ func (m *Machine) recordHandoverDue(c *candidate, next handoverPlan, due bool) {
 	} else {
 		m.stopLongCallWait(c.candidateState, c.key, c.entry.Session)
 	}
+	c.handoverPending = c.stage != stateless && (c.phase != Active || (due && !next.Patient))
+	c.yieldsForFailure = next.reason == succession.Failed
 	c.next.Switching = c.switchover != nil
 	c.next.RunsOut = next.Reelects && !m.isLongCallWaitOver(c, next)
 	if !due {
@@ -118,7 +125,7 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 	default:
 		c.next.Successor = next.to.Stamp
 		c.next.Handover = next.cause
-		if next.cause == registry.Ejected {
+		if next.cause == registry.Ejected || next.reason == succession.Failed {
 			c.ejections++
 		}
 		if next.reason == succession.Requested {

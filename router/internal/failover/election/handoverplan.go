@@ -34,6 +34,9 @@ type handoverPlan struct {
 // dueHandover returns the most urgent handover of the active instance c that has a successor, and reports whether there is
 // one.
 func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
+	if m.isDeparting(c) && !c.next.Left {
+		return handoverPlan{}, false
+	}
 	active := m.describeActive(c)
 	tried := map[succession.Reason]int{}
 	for i, due := range succession.Handovers(active, m.describeStandbys(c), c.list.Invoke == registry.Last) {
@@ -70,13 +73,13 @@ func (m *Machine) describeActive(c *candidate) *succession.Active {
 	health, _ := c.health()
 	return &succession.Active{
 		Instance: s.Succession(c.entry.Stamp, int(health)),
-		Left:     s.Left || c.reregistered, Drained: c.ineligible.applies() || m.shouldHandOverForShutdown(c),
+		Left:     s.Left || c.reregistered, Drained: c.ineligible.applies() || m.shouldHandOverForShutdown(c) || m.mustGiveUpState(c),
 		ChosenBySwitchover: s.Pinned, ForcedDespiteMissingProcedures: s.Forced, MaxPositionAtActivation: s.Horizon,
 		Due: succession.Reasons{
 			// No standby can succeed c, since the same edit removes the standbys from this election.
-			succession.Regrouped:  m.hasOutdatedScope(c) || c.holdsObsoleteTerm(),
+			succession.Regrouped:  m.hasOutdatedScope(c) || c.holdsObsoleteTerm() || m.hasMisplacedState(c),
 			succession.Returned:   s.Away && m.hasReturned(c),
-			succession.Ineligible: s.Left || c.ineligible.lacksPermission || (c.ineligible.drained && m.areAllInstancesDrained(c)),
+			succession.Ineligible: s.Left || c.ineligible.lacksPermission || (c.ineligible.drained && m.areAllInstancesDrained(c)) || m.mustGiveUpState(c),
 			// A fenced database would refuse c's term for ever. If the instance with the larger term is still active, one of
 			// the two yields first.
 			succession.SupersededTerm: s.Term != 0 && s.Term < m.ledger.LargestTerm(c.key) && m.isOnlyHolder(c),
@@ -184,6 +187,8 @@ func causeOf(c *candidate, reason succession.Reason, to *registry.Entry) registr
 		return registry.Switchover
 	case reason == succession.Preferred:
 		return registry.Failback
+	case reason == succession.Failed:
+		return causeOfFailure(c)
 	case reason == succession.SupersededTerm:
 		return registry.Recovered
 	case reason.Rule().Reelects:
@@ -242,7 +247,7 @@ func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason success
 // there is none.
 func (m *Machine) whyIncomplete(c *candidate, standby *registry.Entry, reason succession.Reason) string {
 	forced := reason == succession.Requested && c.switchover.force
-	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
+	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby) || reason == succession.Failed && c.loadHasFailed
 	// A handover in a load-balanced service moves only the background job, so no procedure can be lost.
 	if reason.Rule().NeedsAllProcedures && !forced && !repairs && !c.pool {
 		missing := m.missingProcedures(c, standby)

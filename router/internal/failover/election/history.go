@@ -111,11 +111,11 @@ func (m *Machine) noteActiveInstanceChanged(el *election, old, next *registry.En
 		m.forgetUnregistered(el)
 		h.lastActiveLeft = true
 	}
-	if next == nil || !old.Standing().Phase.Holds() || old.Left() || isFailing(old) {
+	if next == nil || !old.Standing().Phase.Holds() || old.Left() || isFailing(old) || old.Standing().Failing {
 		return
 	}
 	_, onTrial := h.activeProcedures[h.releaseFailures.procedure]
-	if !onTrial || (!next.Standing().Broken && !isFailing(next)) {
+	if !onTrial || (!next.Standing().Broken && !isFailing(next) && !next.Standing().Failing) {
 		return
 	}
 	if !h.releaseFailures.hasFailed(m.now) {

@@ -35,6 +35,12 @@ type LeaseRequest struct {
 	Wait bool
 	// Age is how long the request has waited at this router already. The callee counts that time as part of the lease.
 	Age time.Duration
+	// Token is a secret of the session's process, or "". Ended is the latest term whose jobs that process has stopped. The
+	// request releases the leases that the process has taken in earlier sessions, up to that term.
+	Token string
+	Ended uint64
+	// JobFailed is true if a job has failed since the session's last request. A renewal can report that ahead of the release.
+	JobFailed bool
 }
 
 // LeaseResult answers a LeaseRequest: whether the session may run its background job, in which term and for how long. If
@@ -119,6 +125,9 @@ func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 // in Out. Two answers in a row that both report the lease as held have the same term, unless the callee has released the
 // lease between them.
 func (m *Machine) Lease(r LeaseRequest, done func(LeaseResult)) {
+	if !r.Procedure.IsService() {
+		m.ledger.ReleaseAbandoned(r.Procedure, r.Session, r.Token, r.Ended)
+	}
 	c := m.leaseCandidate(r)
 	switch {
 	case c == nil:
@@ -139,6 +148,7 @@ func (m *Machine) Lease(r LeaseRequest, done func(LeaseResult)) {
 		if s := m.session(r.Session); len(s.jobs) < maxJobs {
 			add(&s.jobs, r.Procedure)
 		}
+		m.noteJobAttempt(c, r.JobFailed)
 		m.serveLeaseNow(c)
 	}
 }
@@ -273,6 +283,8 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	switch {
 	case !c.phase.isElected() || c.next.Term == 0 || c.list.Holder() != c.entry:
 		return false
+	case c.stage != stateless && c.stage != loaded:
+		return false
 	case last.Held && last.Term != c.next.Term: // the background job that began in an earlier term has to stop first
 		return false
 	case !m.mayRunJob(c, procedure):
@@ -372,6 +384,7 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant LeaseResult, final
 		}
 		c.endsAt = m.now.Add(r.duration)
 		c.duration = r.duration
+		m.ledger.SetToken(c.id(), r.Token)
 		r.renewal = m.ledger.Renew(c.id(), r.Procedure, r.duration)
 		r.renewedAt = m.now
 	}

@@ -47,9 +47,11 @@ func (m *Machine) shouldHandOverForShutdown(c *candidate) bool {
 	return m.isLeaving(c.entry.Session) && c.declared != nil && m.table.Declaration(c.key).Invoke != registry.Single
 }
 
-// isLeavingStandby reports whether the standby c must not become active, because it has announced that it will stop.
+// isLeavingStandby reports whether the standby c must not become active, because it has announced that it will stop. An
+// instance with state does not load in any session that is about to end.
 func (m *Machine) isLeavingStandby(c *candidate) bool {
-	return m.shouldHandOverForShutdown(c) && !c.phase.isElected() && c.next.Service == "" && !c.list.Open() && c.list.Held
+	leaves := m.shouldHandOverForShutdown(c) || (m.keeperOf(c) != nil && m.session(c.entry.Session).jobsMustStop)
+	return leaves && !c.phase.isElected() && c.next.Service == "" && !c.list.Open() && c.list.Held
 }
 
 // noteHandedOver records that the stopping session id need no longer wait for the handover of key, which is over or has no

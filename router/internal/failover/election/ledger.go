@@ -39,9 +39,11 @@ func (h ledgerHost) LeaseDuration(election Key) time.Duration {
 func (h ledgerHost) DeclaredScope(election Key) cbor.ByteString { return h.m.declaredScope(election) }
 
 func (h ledgerHost) Send(to *registry.Member, message any) {
-	lease, ok := message.(*tenure.LeaseUpdate)
-	if ok {
-		message = newsOf(lease)
+	switch news := message.(type) {
+	case *tenure.LeaseUpdate:
+		message = newsOf(news)
+	case *tenure.LatestTerm:
+		message = &News{Election: news.Election, Session: news.Session, Claim: news.Claim, LatestTerm: news.Latest}
 	}
 	h.m.Out.Messages = append(h.m.Out.Messages, Envelope{To: to, Message: message})
 }

@@ -127,6 +127,7 @@ type Machine struct {
 	switchovers []*switchover
 	// longCallWaits maps a local session that is being handed over to the state of the wait for its long calls.
 	longCallWaits map[wamp.ID]*longCallWait
+	keepers       keepers
 	scheduler     scheduler
 
 	cache cache
@@ -265,6 +266,11 @@ func (m *Machine) OnRegistrationChanged(p *registry.Procedure, before *registry.
 	default:
 		el.markDue(e.Session)
 	}
+	if next != nil && next.Standing().Heir != 0 {
+		if heir := list.FindLocal(next.Standing().Heir); heir != nil {
+			el.markDue(heir.Session)
+		}
+	}
 	if list.Held && !before.Held && e.Member != m.self && e.Standing().Declared {
 		m.noteActiveByPolicy(p.Key, before.Active())
 	}
@@ -315,6 +321,7 @@ func (m *Machine) sessionOpen(id wamp.ID) bool {
 // CloseSession notes that the connection of a session has ended. Its registrations may still be in the callee lists.
 func (m *Machine) CloseSession(id wamp.ID) {
 	delete(m.refusals, id)
+	delete(m.keepers.bySession, id)
 	s := m.sessions[id]
 	if s == nil {
 		return

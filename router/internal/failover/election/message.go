@@ -28,6 +28,8 @@ type News struct {
 	Places      []RememberedPosition `cbor:",omitempty"`
 	// Replicas is the cluster size that the sender assumes; see control/quorum.go.
 	Replicas int `cbor:",omitempty"`
+	// Claim, unless it is 0, makes the message a tenure.LatestTerm for the claim of Session.
+	Claim, LatestTerm uint64 `cbor:",omitempty"`
 	// The remaining fields announce that a lease was taken, renewed or released; see tenure.LeaseUpdate. Serial is 0 if the
 	// message has no lease.
 	Session      wamp.ID
@@ -35,19 +37,20 @@ type News struct {
 	Remaining    time.Duration
 	Scope        Scope
 	Confirm      bool
+	Token        string `cbor:",omitempty"`
 }
 
 func newsOf(l *tenure.LeaseUpdate) *News {
 	return &News{
 		Election: l.Election, Session: l.Session, Term: l.Term, Serial: l.Serial,
-		Remaining: l.Remaining, Scope: l.Scope, Confirm: l.Confirm,
+		Remaining: l.Remaining, Scope: l.Scope, Confirm: l.Confirm, Token: l.Token,
 	}
 }
 
 func (n *News) lease() *tenure.LeaseUpdate {
 	return &tenure.LeaseUpdate{
 		Election: n.Election, Session: n.Session, Term: n.Term, Serial: n.Serial,
-		Remaining: n.Remaining, Scope: n.Scope, Confirm: n.Confirm,
+		Remaining: n.Remaining, Scope: n.Scope, Confirm: n.Confirm, Token: n.Token,
 	}
 }
 
@@ -127,6 +130,10 @@ func (m *Machine) onNews(from *registry.Member, news *News) {
 			m.rememberPosition(el, p)
 		}
 		m.enqueue(el)
+	}
+	if news.Claim != 0 {
+		claimant := tenure.CandidateID{Election: news.Election, Session: news.Session}
+		m.ledger.OnLatestTerm(&tenure.LatestTerm{CandidateID: claimant, Claim: news.Claim, Latest: news.LatestTerm})
 	}
 	if news.Serial != 0 {
 		m.ledger.OnLeaseUpdate(from, news.lease())

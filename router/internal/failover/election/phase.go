@@ -23,7 +23,7 @@ const (
 // phaseRule holds the properties of a phase and its legal transitions.
 type phaseRule struct {
 	name string
-	// published is the phase that is reported to other routers. They see Stopping as Active.
+	// published is the phase that is reported to other routers. They see Stopping as Active. See also publishedPhase.
 	published registry.Phase
 	// next are the phases that may follow.
 	next []Phase
@@ -69,7 +69,13 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	}
 	c.phase = to
 	c.phaseSince = m.now
-	c.next.Phase = phases[to].published
+	if !to.isElected() {
+		c.keptState = keptState{}
+	}
+	c.next.Phase = c.publishedPhase()
+	c.handoverPending = c.stage != stateless && phases[to].handsOver
+	c.next.Saving = false
+	c.next.Heir = 0
 	m.setAcceptsCallbacks(c, false)
 	c.next.Idle = false
 	c.reregistered = c.reregistered && to.isElected()
@@ -77,6 +83,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	session := c.entry.Session
 	if !to.isElected() {
 		c.ejection = ejection{}
+		c.yieldsForFailure = false
 		c.next.RunsOut = false
 		m.stopLongCallWait(c.candidateState, c.key, session)
 		m.noteHandedOver(c.key, session)

@@ -166,7 +166,7 @@ func (m *Machine) updatePreferenceRank(c *candidate) {
 	s := &c.next
 	s.Rank = m.rank(c, c.instanceInfo, s.Identity)
 	handicap, _ := c.health()
-	if handicap > 0 || m.mayBeLostToOthers(c) {
+	if handicap > 0 || s.Failing || m.mayBeLostToOthers(c) {
 		m.restartFailbackWait(c)
 		return
 	}
@@ -203,9 +203,9 @@ func (m *Machine) mayBeLostToOthers(c *candidate) bool {
 	return c.list.Holder() == nil || slices.ContainsFunc(c.list.Members(), isRemote)
 }
 
-// demoteIfFailing gives a negative rank (degree of preference) to a standby that has repeatedly failed while active. Two
-// such instances would otherwise replace each other for ever, ahead of a healthy standby. In a pool with spec.traffic, each
-// instance counts as preferred. A preferred instance regains its rank when its failback is due.
+// demoteIfFailing gives a negative rank (degree of preference) to a standby that has repeatedly failed while active, or is
+// failing. Two such instances would otherwise replace each other for ever, ahead of a healthy standby. In a pool with
+// spec.traffic, each instance counts as preferred. A preferred instance regains its rank when its failback is due.
 func (m *Machine) demoteIfFailing(c *candidate) {
 	s := &c.next
 	if c.phase != Standby || s.Settled || (c.pool && s.Rank == 0) {
@@ -216,6 +216,9 @@ func (m *Machine) demoteIfFailing(c *candidate) {
 	failures := c.ejections
 	if s.Rank > 0 {
 		failures = m.host.Failures(c.key, c.entry)
+	}
+	if s.Failing {
+		failures = max(failures, 2)
 	}
 	if failures > 1 {
 		s.Rank = -failures

@@ -231,6 +231,8 @@ func (m *Machine) Run() {
 	m.runQueue(limit)
 	m.endSwitchovers()
 	m.runQueue(limit)
+	m.notifyKeepers()
+	m.runQueue(limit)
 	m.scheduler.evaluations += m.Evaluations - before
 	m.cache = cache{}
 	m.scheduler.backlog = append(m.scheduler.backlog, m.scheduler.queue...)

@@ -133,7 +133,7 @@ var switchoverEvent = event{
 }
 
 func (s *scenario) events() []event {
-	events := []event{tickEvent, switchoverEvent, {
+	events := []event{tickEvent, switchoverEvent, failingLoadsEvent, {
 		name:     "all links heal",
 		possible: func(w *clusterState) bool { return w.cut != [maxRouters][maxRouters]bool{} },
 		happen: func(w *clusterState) {

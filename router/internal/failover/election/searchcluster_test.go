@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -61,7 +62,10 @@ type instance struct {
 	// each tick.
 	wantsToRegister bool
 	job             job
-	calls           [len(procedures)]call
+	memory          memory
+	// abandonedTerm is the term of the job that the end of a session has stopped; see scenario.releasesOwnLease.
+	abandonedTerm uint64
+	calls         [len(procedures)]call
 	// streams says, by the id of the invocation, which streams of svc.b are open; see scenario.streams.
 	streams [streamWithEnd + 1]bool
 }
@@ -164,6 +168,9 @@ func (w *clusterState) takeNextStep() bool {
 		w.packets = slices.Delete(w.packets, at, at+1)
 		w.addToTrace(p)
 		w.routers[p.to].step(func() { w.routers[p.to].receive(p) })
+		if sender := &w.routers[p.from]; w.shared.scenario.keepsState && p.message == nil && sender.machine != nil {
+			sender.step(func() {}) // the acknowledgement arrives
+		}
 		return true
 	}
 	return w.stepInstance(0) || w.stepInstance(1)
@@ -206,7 +213,7 @@ func (w *clusterState) wantsToAct(index int) bool {
 	if w.routers[index].machine == nil || own.offline {
 		return false
 	}
-	hasRequest := (own.wantsToRelease || own.askedAt.IsZero()) && !w.shared.scenario.quickRestart
+	hasRequest := (own.wantsToRelease || own.askedAt.IsZero() || own.memory.owed.Term != 0) && !w.shared.scenario.quickRestart
 	return own.session == 0 || own.wantsToRegister || (hasRequest && !own.waitsForNextTick)
 }
 
@@ -223,10 +230,15 @@ func (w *clusterState) stepInstance(index int) bool {
 		own.session = wamp.ID(100*(index+1) + own.sessions)
 		w.listSession(own.session, true)
 		w.addTraceLine("  %s registers at r%d", instanceName(own.session), index)
+		if w.shared.scenario.keepsState {
+			r.step(func() { w.announceState(r, own) })
+		}
 		fallthrough
 	case own.wantsToRegister:
 		own.wantsToRegister = false
 		r.step(func() { r.register(own.session, uint64(10*(w.instances[0].sessions+w.instances[1].sessions))) })
+	case own.memory.owed.Term != 0:
+		w.performStateStep(index)
 	case own.wantsToRelease:
 		own.wantsToRelease = false
 		own.job = job{}
@@ -234,7 +246,12 @@ func (w *clusterState) stepInstance(index int) bool {
 		r.step(func() { r.machine.Release(procedures[0], own.session) })
 	default:
 		own.askedAt = w.now
-		r.step(func() { r.machine.Lease(LeaseRequest{Procedure: procedures[0], Session: own.session, Wait: true}, nil) })
+		request := LeaseRequest{Procedure: procedures[0], Session: own.session, Wait: true}
+		if w.shared.scenario.releasesOwnLease {
+			request.Token = instanceName(own.session)
+			request.Ended = own.abandonedTerm
+		}
+		r.step(func() { r.machine.Lease(request, nil) })
 	}
 	return true
 }
@@ -260,6 +277,7 @@ func (w *clusterState) deliverLeaseReply(a LeaseReply) {
 	case w.now.Before(until):
 		if own.job.term != a.Grant.Term {
 			w.addTraceLine("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))
+			w.judgeState(int(own.session/100-1), a.Grant.Term)
 		}
 		own.job = job{term: a.Grant.Term, until: until}
 	}
@@ -417,11 +435,16 @@ func (w *clusterState) crash(index int) {
 	w.forgetWhatCrashesLost()
 }
 
-// dropSession ends the session of an instance, which does not notice: its job goes on.
+// dropSession ends the session of an instance, which does not notice: its job goes on, unless scenario.releasesOwnLease is set.
 func (w *clusterState) dropSession(index int) {
 	own := &w.instances[index]
 	w.listSession(own.session, false)
-	*own = instance{sessions: own.sessions, offline: own.offline, job: own.job}
+	*own = instance{sessions: own.sessions, offline: own.offline, job: own.job, memory: own.memory}
+	own.memory.owed = wampext.StateNotice{}
+	if w.shared.scenario.releasesOwnLease {
+		own.abandonedTerm = own.job.term
+		own.job = job{}
+	}
 }
 
 // disconnect ends the session of an instance at a router that runs.

@@ -14,6 +14,8 @@ type history struct {
 	// has failed or was late, and switched that a switchover was ordered.
 	crashes                    int
 	split, disturbed, switched bool
+	// loadsFail reports that A can no longer load its state.
+	loadsFail bool
 }
 
 // guaranteesP8 reports whether P8 applies in this state. Without Majority mode it applies only until the first split.
@@ -43,6 +45,9 @@ func (w *clusterState) judge() {
 		var serves [len(w.instances)]bool
 		for index := range w.instances {
 			terms[index], serves[index] = w.wouldGetCall(index, procedure)
+			if serves[index] && i == 0 {
+				w.judgeState(index, terms[index])
+			}
 			if serves[index] && !w.instances[index].calls[i].open {
 				w.instances[index].calls[i] = call{open: true, term: terms[index]}
 			}
@@ -137,6 +142,9 @@ func (w *clusterState) forgetWhatCrashesLost() {
 		}
 	}
 	for i := range w.instances {
+		if w.instances[1-i].memory.term > largest {
+			w.instances[i].memory.outdated = false
+		}
 		if !known[i] {
 			w.instances[i].job = job{}
 		}
@@ -172,7 +180,7 @@ func (w *clusterState) describeUnrecovered() string {
 			}
 		case a == b:
 			return "not exactly one instance gets the calls of " + procedure.URI
-		case a != (want == "A") && (insists || (!w.disturbed && !w.switched)):
+		case a != (want == "A") && ((insists && !w.loadsFail) || (!w.disturbed && !w.switched && !w.loadsFail)):
 			return "the wrong instance gets the calls of " + procedure.URI
 		}
 	}

@@ -430,11 +430,13 @@ func (r *router) register(session wamp.ID, stamp uint64) {
 	}
 }
 
+// Acknowledged implements Host, for the latest version.
+func (r *router) Acknowledged(uint64) bool { return r.hasDelivered() }
+
 // The remaining methods of Host concern reports and returning callees. The simulation covers those, so the search uses stubs.
 
 func (*router) IsReconnectingAfterPause(*registry.CalleeList) bool                      { return false }
 func (*router) Version() uint64                                                         { return 0 }
-func (*router) Acknowledged(uint64) bool                                                { return true }
 func (*router) Registering(Key, wamp.ID) bool                                           { return false }
 func (*router) DropIfSilent(wamp.ID, time.Time)                                         {}
 func (*router) MaxPosition(Key) uint64                                                  { return 0 }

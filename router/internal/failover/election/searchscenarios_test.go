@@ -59,8 +59,12 @@ type scenario struct {
 	// invoke is the policy of all procedures. prefersA sets failover.prefer, so that a failback follows the return of A.
 	invoke   registry.Policy
 	prefersA bool
-	// slowJob makes a recalled job run until the next tick.
+	// slowJob makes a recalled job, a load and a save run until the next tick.
 	slowJob bool
+	// keepsState makes the instances load and save state; see searchkeeper_test.go.
+	keepsState bool
+	// releasesOwnLease makes an instance stop its job with its session, and release that lease in its next session.
+	releasesOwnLease bool
 	// streams gives A two streams of svc.b at the start: an endless one, and one whose duringHandover is End.
 	streams bool
 	// hasSlowRouters adds the fault that a router is slow.
@@ -86,7 +90,7 @@ type scenario struct {
 // gateScenarios returns the scenarios that every test run searches. They pass on the real code, and each flaw fails one of them.
 func gateScenarios() []*scenario {
 	first := scenario{invoke: registry.First}
-	return slices.Concat(first.forEdits(bothPolicies), []*scenario{
+	return slices.Concat(first.forEdits(bothPolicies), stateScenarios(), []*scenario{
 		// Each of these scenarios finds one planted flaw.
 		{finds: flawList(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a service with a prefix")},
 		{finds: flawList(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge two services into one with a prefix")},
@@ -158,6 +162,9 @@ func gateScenarios() []*scenario {
 		{invoke: registry.Single, edit: onePrefix, routers: 2, faults: 1, window: 1},
 		{invoke: registry.RoundRobin, edit: editNamed("rename a service with a prefix"), routers: 2, faults: 1, window: 1},
 
+		// An instance releases the lease of its earlier session.
+		{invoke: registry.First, majority: true, edit: onePrefix, releasesOwnLease: true, faults: 1, window: 1, allowedFaults: []string{"A loses", "r0 crashes"}},
+
 		// Streams are open during a drain, during a switchover, and when the active instance loses its term.
 		{invoke: registry.First, majority: true, edit: editNamed("drain the active instance"), streams: true},
 		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, faults: 1, allowedFaults: []string{"switchover"}},
@@ -183,6 +190,8 @@ func longScenarios() []*scenario {
 			forEdits(majorityOnly, "put a WampProcedure into a service"),
 		scenario{invoke: registry.First, hasSlowRouters: true, initialEvents: []string{"r0 becomes slow"}}.forEdits(majorityOnly),
 		linkTimeoutScenarios(),
+		longStateScenarios(),
+		[]*scenario{{invoke: registry.First, majority: true, edit: onePrefix, releasesOwnLease: true, faults: 2, window: 1}},
 		withSecondProcedureAtB(oneFault).forEdits(bothPolicies, "merge two services"),
 		withSecondProcedureAtB(bound{faults: 2, window: 1}).forEdits(majorityOnly, "merge two services"),
 	)
@@ -268,6 +277,12 @@ func (s *scenario) String() string {
 	}
 	if s.streams {
 		policy += ",streams"
+	}
+	if s.keepsState {
+		policy += ",state"
+	}
+	if s.releasesOwnLease {
+		policy += ",own lease"
 	}
 	return fmt.Sprintf("%s,%v,%s,routers=%d,given=%s,faults=%d,deviations=%d,window=%d",
 		s.edit.name, s.invoke, policy, s.size(), strings.Join(s.initialEvents, "+"), s.faults, s.deviations, s.window)

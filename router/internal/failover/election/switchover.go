@@ -56,7 +56,7 @@ type switchover struct {
 	acceptsIncomplete bool
 	// mayStopJobs is true if the successor can take over and the long-running calls have ended. mayPauseCalls is true if all
 	// background jobs have stopped too. Both are reset if the switchover must wait for long calls again. handedOver is true
-	// once any of its services or procedures has been handed over.
+	// once any of its services or procedures has been handed over, or the instance has begun to save its state.
 	mayStopJobs, mayPauseCalls, handedOver bool
 	// refusal is the reason why the successor cannot take over, or "".
 	refusal  string
@@ -166,6 +166,7 @@ func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry
 	case list.Invoke != registry.First && list.Invoke != registry.Last:
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, list.Invoke)
 	case from == nil || from.Member != m.self, m.ServiceFor(key) != "", from.Standing().Scope != m.declaredScope(key),
+		from.Standing().KeepsState && (from.Left() || from.Standing().Saving || m.isDeparting(m.find(key, from.Session))),
 		slices.ContainsFunc(m.switchovers, func(o *switchover) bool { return o.from == from.Session }):
 		outcome = failedSwitch(wamp.ErrUnavailable, "the active callee of %q is changing; try again", subject)
 	case to == nil && name != "" && list.Find(func(e *registry.Entry) bool { return meant(e) && e.Standing().Barred }) != nil:

@@ -32,6 +32,10 @@ const (
 type ballot struct {
 	term  uint64
 	scope cbor.ByteString
+	// latestTerm is the latest term in which a voter has seen a holder of the claim's StateProcedure.
+	latestTerm uint64
+	// token is the secret that the session has sent with its last lease request.
+	token string
 
 	unanswered []registry.Vote // routers that were asked to vote and have not answered
 	granted    []registry.Vote // all votes in favor, even if they do not count toward a majority

@@ -28,7 +28,7 @@
 //  3. Win. A strict claim wins when a majority backs it, with votes of the last second. Each call checks the backing again.
 //     A record that departs from its claim loses all votes.
 //  4. Lease. Only a winner that holds gets the lease. Its callee is told when a majority has acknowledged the lease. A router
-//     acknowledges only if it would vote for the holder.
+//     acknowledges only if it would vote for the holder. The callee's process may release the lease from a later session.
 //  5. Restart. A restarted router knows nothing. Its vote binds only after 1 s. For a claim, it must also have the leases of
 //     all others, or have waited the declared lease duration. The proof assumes that no forgotten lease is longer. Each new
 //     link tells it the largest ended term.

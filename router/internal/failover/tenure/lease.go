@@ -30,9 +30,12 @@ type lease struct {
 	scopeState *ScopeState
 	session    wamp.ID
 	// term is the election term in which the lease was granted, and serial numbers its renewals and its release. Together
-	// they show which of two updates is newer. Only the router of the session elected in that term makes such updates.
+	// they show which of two updates is newer. Only the router of the session elected in that term makes such updates,
+	// except for ReleaseAbandoned.
 	term, serial uint64
 	until        time.Time
+	// token is the secret with which the process that has the lease can release it from another session, or "".
+	token string
 	// jobs maps each background job that still uses the lease to the lease's expiry for that job. It is set only at the
 	// router to which the session is connected.
 	jobs map[Key]time.Time
@@ -113,10 +116,15 @@ func (l *Ledger) Expire(election Key) {
 // publish stores a lease that this router has granted, renewed or released, and sends it to the other routers. If confirm is
 // true, they are asked to acknowledge it.
 func (l *Ledger) publish(election Key, next *lease, confirm bool) {
-	old := l.leases[election]
-	renews := old.isHeld() && old.term == next.term // if true, the lease covers the same procedures as before
 	l.serial++
 	next.serial = l.serial
+	l.broadcast(election, next, confirm)
+}
+
+// broadcast is like publish, for a lease that has its serial.
+func (l *Ledger) broadcast(election Key, next *lease, confirm bool) {
+	old := l.leases[election]
+	renews := old.isHeld() && old.term == next.term // if true, the lease covers the same procedures as before
 	l.store(election, next)
 	for _, peer := range l.host.Peers() {
 		if !peer.Connected.Load() {
@@ -136,6 +144,7 @@ func (l *Ledger) leaseUpdateOf(election Key, of *lease, withScope bool) *LeaseUp
 		return news
 	}
 	news.Remaining = max(of.until.Sub(l.now), 1)
+	news.Token = of.token
 	if withScope {
 		news.Scope = of.scopeState.scope
 	}
@@ -170,6 +179,7 @@ func (l *Ledger) OnLeaseUpdate(from *registry.Member, news *LeaseUpdate) {
 		next := &lease{session: news.Session, term: news.Term, serial: news.Serial, until: l.now.Add(releasedLeaseTTL)}
 		if news.Remaining > 0 {
 			next.until = l.now.Add(news.Remaining)
+			next.token = news.Token
 			next.scopeState = l.scopeStateOfUpdate(news, old, holder)
 		}
 		l.store(news.Election, next)

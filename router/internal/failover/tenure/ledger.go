@@ -42,7 +42,7 @@ type Host interface {
 	// renewal whose procedures are not known.
 	DeclaredScope(election Key) cbor.ByteString
 
-	// Send sends a *VoteRequest, *Vote, *LeaseUpdate or *LeaseAck to another router, after any unsent changes of this router's
+	// Send sends a *VoteRequest, *Vote, *LatestTerm, *LeaseUpdate or *LeaseAck to another router, after any unsent changes of this router's
 	// registrations.
 	Send(to *registry.Member, message any)
 	// Wake tells the router to evaluate a waiting session again, because the election state or lease that blocked it has
@@ -73,6 +73,10 @@ type Ledger struct {
 	maxTerm, endedTerm uint64
 	// largestTerms maps an election to the largest term in which it is known to have had an active callee.
 	largestTerms map[Key]uint64
+	// heldScopes maps an election to the procedures of its latest holder that this router has seen. retiredScopes holds those
+	// that edits have replaced, oldest first.
+	heldScopes    map[Key]heldScope
+	retiredScopes []heldScope
 
 	// leases maps an election to its latest lease. serial is the sequence number of this router's last change to any lease.
 	leases map[Key]*lease
@@ -88,6 +92,7 @@ func New(host Host, table *registry.Table, self *registry.Member) *Ledger {
 		scopes:       newScopeIndex(),
 		ballots:      map[CandidateID]*ballot{},
 		largestTerms: map[Key]uint64{},
+		heldScopes:   map[Key]heldScope{},
 		leases:       map[Key]*lease{},
 	}
 }
@@ -120,4 +125,8 @@ func (l *Ledger) NoteLargestTerm(election Key, term uint64) {
 
 // Forget drops the largest term remembered for an election. It is called when the election is no longer configured and has
 // no active callee.
-func (l *Ledger) Forget(election Key) { delete(l.largestTerms, election) }
+func (l *Ledger) Forget(election Key) {
+	delete(l.largestTerms, election)
+	l.retire(l.heldScopes[election])
+	delete(l.heldScopes, election)
+}

@@ -22,6 +22,13 @@ type Vote struct {
 	Ended            uint64
 }
 
+// LatestTerm precedes the vote on a claim that has a StateProcedure. Claim is the claim's term, and Latest the latest term in
+// which the sender knows that procedure to have had a holder.
+type LatestTerm struct {
+	CandidateID
+	Claim, Latest uint64
+}
+
 // LeaseUpdate announces to another router that a lease was taken, renewed or released. Term and Serial order these changes
 // within an election.
 type LeaseUpdate struct {
@@ -33,6 +40,8 @@ type LeaseUpdate struct {
 	Scope     Scope
 	// Confirm is true if the receiver should answer with a LeaseAck.
 	Confirm bool
+	// Token is the secret with which the process that has the lease can release it from another session, or "".
+	Token string
 }
 
 // LeaseAck tells a router that the sender has stored its lease renewal. The names of its fields are part of the protocol.

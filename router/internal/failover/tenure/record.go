@@ -14,7 +14,7 @@ type Record struct {
 	// RegistrationSeq is the sequence number of the session's registration, by which a VoteRequest identifies it. Position is the
 	// session's position in the order in which standbys take over; it is only stored for callers of [ScopeState.AnyRecord].
 	RegistrationSeq, Position uint64
-	// Of the embedded election state, this package uses only the fields Phase, Term and Scope.
+	// Of the embedded election state, this package uses only the fields Phase, Term, Scope and StateProcedure.
 	registry.Tenure
 	// HadElectedRival applies to a callee that became active by its invocation policy, without a vote. It is true if another
 	// callee had already been elected for the procedure when this router learned of the unelected one. This router then
@@ -72,6 +72,9 @@ func (l *Ledger) Observe(election Key, r Record) {
 	}
 	l.scopes.tenures[key] = t
 	l.move(t, l.scopes.acquire(election, t.Scope))
+	if r.Phase != registry.Claiming {
+		l.noteHeld(t.scopeState, r.Term)
+	}
 }
 
 // move changes the set of procedures under which the session state t is indexed, and wakes the sessions that wait on the old

@@ -2,9 +2,12 @@ package tenure
 
 import (
 	"maps"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // This file renews and releases the leases of local sessions. lease.go replicates leases between routers.
@@ -47,9 +50,9 @@ func (l *Ledger) Renew(candidateID CandidateID, job Key, duration time.Duration)
 	if !l.MayRenew(candidateID) {
 		return Renewal{}
 	}
-	t := l.find(candidateID, l.self)
+	t, b := l.findElected(candidateID)
 	until := l.now.Add(duration + leaseMargin(duration))
-	next := &lease{scopeState: t.scopeState, session: candidateID.Session, term: t.Term, until: until, jobs: map[Key]time.Time{}}
+	next := &lease{scopeState: t.scopeState, session: candidateID.Session, term: t.Term, until: until, token: b.token, jobs: map[Key]time.Time{}}
 	old := l.leases[candidateID.Election]
 	if old.isHeldBy(candidateID.Session) {
 		for other, end := range old.jobs {
@@ -126,5 +129,28 @@ func (l *Ledger) Release(candidateID CandidateID, ends func(job Key) bool) {
 	maps.DeleteFunc(held.jobs, func(job Key, until time.Time) bool { return ends(job) || !l.now.Before(until) })
 	if len(held.jobs) == 0 {
 		l.publish(candidateID.Election, &lease{session: candidateID.Session, term: held.term, until: held.until}, false)
+	}
+}
+
+// SetToken sets the secret of the following renewals of a local session. See [Ledger.ReleaseAbandoned].
+func (l *Ledger) SetToken(candidateID CandidateID, token string) {
+	b := l.ballots[candidateID]
+	if b != nil {
+		b.token = token
+	}
+}
+
+// ReleaseAbandoned releases the leases of procedure that a process has taken in its earlier sessions, up to the term ended. The
+// process has stopped their jobs, and proves with token that they were its own. session is its present session.
+func (l *Ledger) ReleaseAbandoned(procedure Key, session wamp.ID, token string, ended uint64) {
+	if token == "" || ended == 0 {
+		return
+	}
+	for _, state := range slices.Clone(l.Overlapping(procedure, "")) {
+		held := state.lease
+		if held != nil && held.session != session && held.token == token && held.term <= ended {
+			// The earlier session's router may have made renewals that this one has not seen, so outrank them all.
+			l.broadcast(state.election, &lease{session: held.session, term: held.term, serial: math.MaxUint64, until: held.until}, false)
+		}
 	}
 }

@@ -24,6 +24,9 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 			answer.Ended = max(answer.Ended, overlap.handedOverTerm())
 		}
 	}
+	if t != nil && t.Phase == registry.Claiming && t.StateProcedure != (Key{}) {
+		l.host.Send(from, &LatestTerm{CandidateID{r.Election, t.Session}, t.Term, l.latestTermOf(r.Election, t.StateProcedure)})
+	}
 	l.host.Send(from, answer)
 }
 

@@ -30,6 +30,7 @@ func TestEditedServices(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			scenario := servicetest.Generate(seed)
+			scenario.AddState()
 			if scenario.Kind == servicetest.Edits {
 				runServices(t, scenario, seed, 1)
 			}

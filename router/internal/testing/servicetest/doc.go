@@ -11,6 +11,8 @@
 //
 //   - The guarantee P8 of docs/guarantees.md holds for each procedure (judge.Fence). In a split it needs partitionPolicy: Majority.
 //   - Unless something fails, no call fails, and no job loses its lease before it was asked to finish and did so.
+//   - Instances with state work only between load and save, and keep no outdated state. Unless something fails, they lose
+//     none of it (state.go).
 //   - Edits alone move no procedure to another instance, unless they change the invocation policy.
 //   - In the end, one complete instance that is not drained serves each service and runs its job, in one term.
 //

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -44,6 +45,8 @@ type instance struct {
 	begins func(*judge.Work) (hangs bool)
 	// confirmsInterrupts is true if the instance answers INTERRUPT with an error.
 	confirmsInterrupts bool
+	// notice is the latest notice about the state.
+	notice wampext.StateNotice
 }
 
 // newInstance returns the next session of a program, which has yet to connect.
@@ -64,6 +67,7 @@ func (i *instance) newWork(uri string, term uint64) *judge.Work {
 }
 
 func (i *instance) start() {
+	i.announceState()
 	for _, index := range i.w.random.Perm(len(i.program.uris)) {
 		i.register(i.program.uris[index])
 	}
@@ -94,6 +98,10 @@ func (i *instance) register(uri string) {
 }
 
 func (i *instance) receive(m *wamp.Message) {
+	if notice, ok := wampext.ReadStateNotice(m); ok {
+		i.followNotice(notice)
+		return
+	}
 	if m.Type == wamp.Interrupt {
 		if i.endCall(m.Request) && i.confirmsInterrupts {
 			i.conn.Send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrCanceled})
@@ -129,6 +137,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
+	i.useState(uri, term, true)
 	if term > i.term {
 		i.term = term
 		w.restartWaits(i, uri)
@@ -208,7 +217,8 @@ func (i *instance) stop() {
 func (i *instance) continueStopping() {
 	switch {
 	case i.registering > 0 || i.calling > 0 || slices.ContainsFunc(i.jobs, (*job).runs):
-	case i.w.scenario.longWork && !i.leave():
+	case (i.w.scenario.longWork || i.keepsState()) && !i.leave():
+	case i.keepsState() && i.memory().term != 0:
 	case !i.unregistering:
 		i.unregistering = true
 		i.unregister()

@@ -62,6 +62,8 @@ type Scenario struct {
 	// longWork is true if callers also open streams and make long calls, and instances call wamp.service.leave before
 	// they stop.
 	longWork bool
+	// keepsState is true if the instances load and save state; see state.go.
+	keepsState bool
 	// duringHandover maps each procedure that declares duringHandover to its value. No edit changes it.
 	duringHandover map[string]string
 }
@@ -194,6 +196,6 @@ func (s *Scenario) hasStandbys() bool { return s.first.invoke == "first" || s.fi
 func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }
 
 func (s *Scenario) String() string {
-	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v, long work %t, duringHandover %v",
-		s.Kind, s.first.invoke, s.Majority, s.programs, s.jobs, s.longWork, s.duringHandover)
+	return fmt.Sprintf("%v, invoke %s, Majority %t, instances %v, jobs %v, long work %t, duringHandover %v, state %t",
+		s.Kind, s.first.invoke, s.Majority, s.programs, s.jobs, s.longWork, s.duringHandover, s.keepsState)
 }

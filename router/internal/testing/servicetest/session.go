@@ -25,7 +25,7 @@ type session struct {
 
 	lastRequest wamp.ID
 	replies     map[wamp.ID]func(*wamp.Message)
-	// joined and unrequested may be nil. unrequested gets invocations, interruptions and revocations.
+	// joined and unrequested may be nil. unrequested gets invocations, interruptions, notices and revocations.
 	joined      func()
 	unrequested func(*wamp.Message)
 	ended       func()
@@ -63,7 +63,7 @@ func (s *session) Receive(m *wamp.Message) {
 	case m.Type == wamp.Goodbye, m.Type == wamp.Abort:
 		s.w.driver.Logf("%v gets %v %s", s, m.Type, m.URI)
 		s.close()
-	case m.Type == wamp.Invocation, m.Type == wamp.Interrupt, m.Type == wamp.Unregistered && m.Request == 0:
+	case m.Type == wamp.Invocation, m.Type == wamp.Interrupt, m.Type == wamp.Event, m.Type == wamp.Unregistered && m.Request == 0:
 		s.unrequested(m)
 	case s.replies[m.Request] == nil:
 		s.w.driver.Failf("%v got %v for the request %d, which is not open", s, m.Type, m.Request)

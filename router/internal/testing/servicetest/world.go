@@ -70,8 +70,11 @@ type World struct {
 	pools map[string][]*gap
 	// instances has the latest session of each instance, by name.
 	instances map[string]*instance
-	callers   [2]*session
-	sessions  int
+	// memories has the state of each instance's process, by name.
+	memories map[string]*memory
+	database database
+	callers  [2]*session
+	sessions int
 	// open has the calls without an answer.
 	open map[*call]bool
 	// servedBy has, by procedure, the session that got its first call.
@@ -92,7 +95,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
 		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
 		servedBy: map[string]*instance{}, probes: map[string]*call{}, pools: map[string][]*gap{},
-		Stats: map[string]int{},
+		Stats: map[string]int{}, memories: map[string]*memory{},
 	}
 	if s.first.pool() {
 		for _, uri := range procedures {
@@ -137,6 +140,9 @@ func (w *World) take(s step) {
 		w.instances[s.target].stop()
 	case kill:
 		w.driver.Logf("KILL %v", w.instances[s.target])
+		if w.instances[s.target].open {
+			delete(w.memories, s.target)
+		}
 		w.instances[s.target].close()
 	}
 }

@@ -1,0 +1,181 @@
+package election
+
+import (
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
+	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+)
+
+// The tenure of an instance with state has two more steps. It begins with a load, during which other routers see the phase
+// Finishing, so that calls wait. A planned handover ends with a save, after the job and the calls. The successor first begins to
+// keep its events, so that none falls between the two instances. keeper.go exchanges the messages with the instances.
+//
+// A holder that succeeds itself skips the save, and its next tenure finds that its state is still current.
+
+// stateStage is how far a holder has got with its state.
+type stateStage uint8
+
+const (
+	stateless    stateStage = iota // the candidate is no holder, or keeps no state in this election
+	loading                        // the holder gets no calls and no lease
+	loaded                         // the holder serves
+	alertingHeir                   // the holder has finished, and waits until its successor keeps its events
+	saving                         // the holder saves, or is about to be told so
+	saved                          // the save has ended, or is no longer awaited
+)
+
+// keptState describes the state of a holder. It is zero outside a tenure.
+type keptState struct {
+	stage stateStage
+	// currentSince is the term since whose beginning no other instance has been active.
+	currentSince uint64
+	// electedVersion is the version of this router's list that shows the holder. It is 0 once the other routers have
+	// acknowledged that version. The instance is told to load or save only then; see tenure/latest.go.
+	electedVersion uint64
+	// stageEndsAt is the deadline of the stages alertingHeir and saving.
+	stageEndsAt time.Time
+	// handoverPending is true if a handover is in progress, or is due and does not wait without limit.
+	handoverPending bool
+}
+
+// publishedPhase returns the phase that other routers see.
+func (s *candidateState) publishedPhase() registry.Phase {
+	if s.stage == loading {
+		return registry.Finishing
+	}
+	return phases[s.phase].published
+}
+
+// keeperOf returns c's session if its state follows the election of c, and otherwise nil.
+func (m *Machine) keeperOf(c *candidate) *keeper {
+	k := m.keepers.bySession[c.entry.Session]
+	if k == nil || c.next.Service != "" {
+		return nil
+	}
+	service, _ := m.declaredIn(k.procedure)
+	if c.key != k.procedure && c.key != service {
+		return nil
+	}
+	return k
+}
+
+// carriesState reports whether c is no holder, but has unsaved state that may still be current. It may then be elected even
+// if it is drained or about to stop, so that it can save.
+func (m *Machine) carriesState(c *candidate) bool {
+	k := m.keeperOf(c)
+	return k != nil && k.term != 0 && !c.phase.isElected()
+}
+
+// applyKeptState computes the part of c's replicated state that concerns its load and its save.
+func (m *Machine) applyKeptState(c *candidate) {
+	m.keepers.markDue(c.entry.Session)
+	holder := c.list.Holder()
+	c.next.Phase = c.publishedPhase()
+	c.next.KeepsState = m.keeperOf(c) != nil
+	c.next.KeepsEvents = c.next.KeepsState && holder != nil && holder.Standing().Heir == c.entry.Stamp
+	if c.next.KeepsEvents {
+		m.pollAfter(c, pollInterval) // a standby is not evaluated when the holder names another heir
+	}
+}
+
+// beginLoad is called when c has won its claim. If c keeps state, it gets no calls until it has reported its load.
+func (m *Machine) beginLoad(c *candidate) {
+	k := m.keeperOf(c)
+	if k == nil {
+		return
+	}
+	if k.term == 0 || k.term != m.ledger.LatestTerm(c.id()) {
+		k.currentSince = c.next.Term
+	}
+	k.term = c.next.Term
+	c.keptState = keptState{stage: loading, currentSince: k.currentSince, electedVersion: m.host.Version() + 1}
+}
+
+// hasMisplacedState reports whether an edit has made the state of the holder c follow another procedure.
+func (m *Machine) hasMisplacedState(c *candidate) bool {
+	k := m.keepers.bySession[c.entry.Session]
+	return c.stage != stateless && k != nil && k.procedure != c.next.StateProcedure
+}
+
+// mustGiveUpState reports whether the holder c has to save and resign even without a successor, because its session is about to
+// end and no router is going to keep its place.
+func (m *Machine) mustGiveUpState(c *candidate) bool {
+	k := m.keepers.bySession[c.entry.Session]
+	if c.stage == stateless || k == nil || !m.session(c.entry.Session).jobsMustStop {
+		return false
+	}
+	stays := func(router *registry.Member) bool { return router.Up.Load() && !router.Draining.Load() }
+	return k.stopping || !c.next.Returns || (m.self.Draining.Load() && !slices.ContainsFunc(m.host.Peers(), stays))
+}
+
+// canSave reports whether the holder c can be told to save, and no other instance may be at work.
+func (m *Machine) canSave(c *candidate) bool {
+	return !c.next.Away && !c.next.Unreachable && m.sessionOpen(c.entry.Session) && m.ledger.KeepsMajority(c.id())
+}
+
+// needsSave reports whether the holder c, whose job and calls have ended, has to save before the handover next completes.
+func (m *Machine) needsSave(c *candidate, next handoverPlan) bool {
+	if (c.stage != loading && c.stage != loaded) || next.Waits == succession.NoCalls || !m.canSave(c) {
+		return false
+	}
+	if !next.Reelects || m.hasMisplacedState(c) {
+		return true
+	}
+	// Only one of the holders whose elections an edit merges stays active.
+	isOther := func(r tenure.Record) bool { return r.Session != c.entry.Session }
+	return slices.ContainsFunc(m.mergingScopes(c), func(t *tenure.ScopeState) bool { return t.AnyRecord(isOther) })
+}
+
+// beginSave starts the last step of the handover next, which can no longer be undone.
+func (m *Machine) beginSave(c *candidate, next handoverPlan) {
+	c.stage = alertingHeir
+	c.next.Saving = true
+	c.stageEndsAt = m.now.Add(PingWait)
+	m.setAcceptsCallbacks(c, false)
+	if c.switchover != nil {
+		c.switchover.handedOver = true
+	}
+	m.advanceSave(c, next, true)
+}
+
+// advanceSave waits for the save of the holder c, and then ends its tenure. If no handover is due any more, c claims again,
+// since it has to load anyway.
+func (m *Machine) advanceSave(c *candidate, next handoverPlan, due bool) {
+	c.next.Heir = 0
+	if next.to != nil {
+		c.next.Heir = next.to.Stamp
+	}
+	overdue := !m.now.Before(c.stageEndsAt)
+	heirIsReady := next.to == nil || !next.to.Standing().KeepsState || next.to.Standing().KeepsEvents
+	switch {
+	case c.stage == saved:
+	case !m.canSave(c):
+		c.stage = saved
+	case c.stage == alertingHeir && (heirIsReady || overdue):
+		c.stage = saving
+		c.stageEndsAt = m.now.Add(c.finishWithin())
+		m.keepers.bySession[c.entry.Session].term = 0
+	case c.stage == saving && overdue:
+		c.stage = saved
+		m.reportOverdueSave(c)
+	}
+	switch {
+	case c.stage != saved:
+		m.pollAfter(c, pollInterval)
+	case due:
+		m.completeHandover(c, next)
+	default:
+		m.beginReelection(c)
+	}
+}
+
+func (m *Machine) reportOverdueSave(c *candidate) {
+	m.logger.Warn("the active callee has not saved its state within failover.finishWithin",
+		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session)
+	report := m.keepers.bySession[c.entry.Session].listener.SaveOverdue
+	procedure := c.next.StateProcedure
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { report(procedure) })
+}

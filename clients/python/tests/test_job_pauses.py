@@ -1,7 +1,6 @@
 import asyncio
 import math
 import unittest
-from contextvars import ContextVar
 from unittest import mock
 
 from wamp_service import Lease
@@ -19,7 +18,7 @@ class JobPausesTest(unittest.IsolatedAsyncioTestCase):
             raise TimeoutError("no database")
 
         job = Job(failing)
-        jobs = Jobs([job], [], "realm1", ContextVar("lease"), asyncio.Event())
+        jobs = Jobs([job], [], "realm1", asyncio.Event(), mock.Mock())
         pauses = []
         with mock.patch("wamp_service._jobs.time", monotonic=lambda: now), self.assertLogs("wamp_service"):
             for _ in range(len(runs)):

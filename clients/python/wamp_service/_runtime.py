@@ -11,6 +11,7 @@ from ._codec import Codec
 from ._middleware import Hook
 from ._refusals import RefusalLog
 from ._threads import Threads
+from ._timeline import Timeline
 
 # The most topics with a gap to name in the log at once. A reconnect can cause a gap in each of thousands.
 _MAX_LOGGED_GAPS = 10
@@ -23,7 +24,7 @@ class Runtime:
     max_backlog: int
     grace_period: float
     threads: Threads
-    current: ContextVar[Any]  # the Invocation, Event or Lease of the running handler or job
+    current: ContextVar[Any]  # the Invocation, Event, Lease or Tenure of the running handler or job
     validate_results: bool
     hooks: list[Hook]
     address: Callable[[], str | None]  # returns the router's address, for spans
@@ -37,6 +38,9 @@ class Runtime:
     # Maps the URI and match of each procedure with a concurrency to the tasks of its open calls, oldest first, and
     # each task to the declaration whose handler it runs. No inner dictionary is empty.
     limited: dict[tuple[str, str], dict[asyncio.Task[None], object]] = field(default_factory=dict)
+    timeline: Timeline = field(default_factory=Timeline)
+    # Returns why the declared procedures and the jobs must not run, or "".
+    refusal: Callable[[], str] = lambda: ""
     gaps: RefusalLog = field(default_factory=lambda: RefusalLog(logging.WARNING, _MAX_LOGGED_GAPS))
 
     def spawn(self, uri: str, coroutine: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":

@@ -13,7 +13,8 @@ from ._loopback import Published, Router
 from ._procedures import Procedure, ProcedureDeclaration
 from ._run import Run
 from ._service import Match, Service
-from ._tasks import cancel
+from ._tasks import cancel, wait_any
+from ._tenure import Tenure
 from ._threads import Threads, Worker
 from ._uris import check_uri
 
@@ -25,7 +26,8 @@ _POLL = 0.001
 class TestClient:
     """Starts a Service for an `async with` block, and simulates its callers, publishers and routers.
 
-    Values are encoded and validated as they are with a router. Jobs run only inside `lease`.
+    Values are encoded and validated as they are with a router. Jobs run only inside `lease`. `while_active` loads
+    at the start of the block, so add its stand-ins before, and saves at the end.
 
     Args:
         service: The Service under test, which must not be started.
@@ -52,6 +54,7 @@ class TestClient:
         self._failures: list[BaseException] = []
         self._lease: Lease | None = None
         self._jobs: list[asyncio.Task[None]] = []
+        self._tenure: Tenure | None = None
         self.call = self._client.call
         """Calls a procedure, like Service.call."""
         self.stream = self._client.stream
@@ -70,7 +73,7 @@ class TestClient:
 
     @property
     def active(self) -> bool:
-        """The value of `Service.active`, which is true at first. Setting it does not affect calls and jobs."""
+        """The value of `Service.active`, which is true at first. Setting it does not affect calls, jobs and state."""
         return self._router.active
 
     @active.setter
@@ -132,6 +135,36 @@ class TestClient:
         self._lease._lose()
         await cancel(*self._jobs)
 
+    async def take_over(self) -> None:
+        """Makes the service active, after the load of `while_active`. It raises the error of the load."""
+        function = self._lifecycle.declared.while_active
+        if function and not self._tenure:
+            self.active = False
+            self._tenure = Tenure(function, self.term, self._lifecycle.current)
+            await wait_any(self._tenure.loaded, self._tenure.ended)
+            if not self._tenure.loaded.is_set():
+                await self.lose_place()
+        self.active = True
+
+    async def hand_over(self) -> None:
+        """Makes the service a standby, and runs the save of `while_active`. It raises the error of the save."""
+        await self._end_tenure(Tenure.save)
+
+    async def lose_place(self) -> None:
+        """Makes the service a standby without a save, as a failover does."""
+        await self._end_tenure(Tenure.drop)
+
+    async def _end_tenure(self, end: Callable[[Tenure], None]) -> None:
+        self.active = False
+        tenure = self._tenure
+        self._tenure = None
+        if tenure:
+            tenure.term = self.term
+            end(tenure)
+            await tenure.ended.wait()
+            if tenure.error:
+                raise tenure.error
+
     async def __aenter__(self) -> "TestClient":
         if self._lifecycle.run.active:
             raise RuntimeError("the Service is already started")
@@ -140,6 +173,8 @@ class TestClient:
             self._router.client = self._client._wamp_service.run.connection.session
             self._register_stand_ins()
             await self._start(self._service)
+            if self._lifecycle.declared.while_active:
+                await self.take_over()
             while self._lifecycle.run.callback_tasks:
                 await self._settle()
             await self._settle()
@@ -155,7 +190,7 @@ class TestClient:
 
     async def _start(self, service: Service) -> None:
         lifecycle = service._wamp_service
-        declared = dataclasses.replace(lifecycle.declared, jobs=[])
+        declared = dataclasses.replace(lifecycle.declared, jobs=[], while_active=None)
         lifecycle.run = Run(lifecycle.settings, declared, lifecycle.current, self._router.connect)
         lifecycle.run.runtime.on_failure = self._failures.append
         lifecycle.run.runtime.shows_causes = True
@@ -167,9 +202,19 @@ class TestClient:
     async def _stop(self) -> None:
         # Cancel the test's open calls, or the stopping service would wait forever for an endless stream.
         self._router.cancel_calls_of_client()
-        await self._lifecycle.run.stop()
-        await self._client.stop()
-        self._router.client = None
+        try:
+            if self._tenure:
+                await self._wait_for_handlers()
+                await self.hand_over()
+        finally:
+            await self._lifecycle.run.stop()
+            await self._client.stop()
+            self._router.client = None
+
+    async def _wait_for_handlers(self) -> None:
+        running = self._lifecycle.run.runtime.running
+        while running:
+            await asyncio.wait(running)
 
     def _register_stand_ins(self) -> None:
         session = self._router.client

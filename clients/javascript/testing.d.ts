@@ -18,7 +18,7 @@ export interface Identity {
 export interface TestCallOptions extends CallOptions {
   /** Who makes the call. */
   caller?: Identity;
-  /** The call's fencing token. The default is 1. */
+  /** The call's fencing token. The default is the latest term of `startJobs` or `takeOver`, or 1. */
   term?: number;
 }
 
@@ -81,7 +81,7 @@ export class TestClient<out Api = any> {
   constructor(service: AnyService<Api>, options?: TestClientOptions);
   /** The events that the Service has published, oldest first. */
   readonly published: Published[];
-  /** The value of `Service.active`, which is true at first. Setting it does not affect calls and jobs. */
+  /** The value of `Service.active`, which is true at first. Setting it does not affect calls, jobs and state. */
   active: boolean;
 
   /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */
@@ -110,8 +110,17 @@ export class TestClient<out Api = any> {
   deliver<Topic extends TopicOf<Api>>(topic: Topic, ...event: Publication<Api, Topic, DeliverOptions>): Promise<string>;
   /** With realistic: waits for the steps of onSession and for the Service's own events. It rejects with their errors. */
   settle(): Promise<void>;
-  /** Starts the jobs. The default term is 1. */
+  /**
+   * Makes the Service active, after the load of `whileActive`, and rejects with its error. The first call, event or job
+   * does so by itself.
+   */
+  takeOver(options?: { term?: number }): Promise<void>;
+  /** Makes the Service a standby, and runs the save of `whileActive`. It rejects with the error of the save. */
+  handOver(): Promise<void>;
+  /** Makes the Service a standby without a save, as a failover does. */
+  losePlace(): Promise<void>;
+  /** Starts the jobs. The following calls carry their term, which is 1 at first. */
   startJobs(options?: { term?: number }): RunningJobs;
-  /** Finishes the jobs and handlers. The Service can then be started, or get another TestClient. */
+  /** Finishes the jobs and handlers, and saves the state. The Service can then be started, or get another TestClient. */
   close(): Promise<void>;
 }

@@ -5,6 +5,7 @@
 'use strict';
 
 const ACTIVITY_NOTICE = 'wamp.session.on_activity';
+const STATE_NOTICE = 'wamp.session.on_state';
 const NO_ELECTION = 'active needs an election: declare a procedure of this Service in a WampService, or in a WampProcedure with '
   + 'failover whose invoke is single, first or last';
 const UNSUPPORTED = 'active needs a router of wamp-operator 0.16.0 or later';
@@ -12,22 +13,35 @@ const UNSUPPORTED = 'active needs a router of wamp-operator 0.16.0 or later';
 /** The state of the declared procedures in one session. */
 class Activity {
   onChange = () => {};
+  /** The keys of the declared procedures, in the order of their declaration. @type {string[]} */
+  procedures = [];
+  /** The id of the last session in which the instance was active. @type {number | undefined} */
+  lostSession;
   /**
-   * Maps "<match> <uri>" to 'active', 'standby' or 'none', which means that the procedure has no election. A procedure is absent while it
-   * is unregistered and may have one.
+   * Maps "<match> <uri>" to 'active', 'standby', 'undecided', 'refused' or 'none', which means that the procedure has no election. A
+   * procedure is absent while it awaits the answer to its REGISTER.
    * @type {Map<string, string>}
    */
   #states = new Map();
+  /** The number of leading procedures without an election. */
+  #skipped = 0;
 
-  /** @param {{procedure: string, match: string, state: string}} details */
-  noteNotice({ procedure, match, state }) {
-    this.#set(`${match} ${procedure}`, state === 'unregistered' ? undefined : state);
+  /** The state of the first procedure with an election, through which a job would take its lease. */
+  get state() {
+    return this.#skipped < this.procedures.length ? this.#states.get(this.procedures[this.#skipped]) : 'none';
+  }
+
+  /** @param {{procedure: string, match: string, state: string, undecided?: boolean}} details */
+  noteNotice({ procedure, match, state, undecided }) {
+    const known = state === 'unregistered' ? undefined : state;
+    this.#set(`${match} ${procedure}`, undecided ? 'undecided' : known);
   }
 
   /** @param {string} key */
   noteRegistered(key) {
     // For a procedure with an election, a notice has preceded REGISTERED.
-    this.#set(key, this.#states.get(key) ?? 'none');
+    const state = this.#states.get(key) ?? 'refused';
+    this.#set(key, state === 'refused' ? 'none' : state);
   }
 
   /**
@@ -35,19 +49,7 @@ class Activity {
    * @param {boolean} withoutLease
    */
   noteRefused(key, withoutLease) {
-    this.#set(key, withoutLease ? 'none' : undefined);
-  }
-
-  /**
-   * Returns the state of the first procedure with an election, through which a job would take its lease.
-   * @param {Iterable<string>} procedures
-   */
-  isActive(procedures) {
-    for (const key of procedures) {
-      const state = this.#states.get(key);
-      if (state !== 'none') return state === 'active';
-    }
-    throw new Error(NO_ELECTION);
+    this.#set(key, withoutLease ? 'none' : 'refused');
   }
 
   /**
@@ -55,10 +57,12 @@ class Activity {
    * @param {string | undefined} state
    */
   #set(key, state) {
+    if (this.#states.get(key) === 'none' && state !== 'none') this.#skipped = 0;
     if (state) this.#states.set(key, state);
     else this.#states.delete(key);
+    while (this.#states.get(this.procedures[this.#skipped]) === 'none') this.#skipped++;
     this.onChange();
   }
 }
 
-module.exports = { ACTIVITY_NOTICE, Activity, NO_ELECTION, UNSUPPORTED };
+module.exports = { ACTIVITY_NOTICE, Activity, NO_ELECTION, STATE_NOTICE, UNSUPPORTED };

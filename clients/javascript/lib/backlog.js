@@ -48,6 +48,11 @@ class Backlog {
     return this.#size >= this.#limit;
   }
 
+  /** The note of the oldest item. */
+  get first() {
+    return this.#first?.note;
+  }
+
   /** The queue's size limit, formatted for the log. */
   get limit() {
     return this.#limit % 2 ** 20 === 0 ? `${this.#limit / 2 ** 20} MiB` : `${this.#limit} bytes`;
@@ -81,6 +86,17 @@ class Backlog {
     this.length--;
     if (content === '') return { note, message: undefined };
     return { note, message: Array.isArray(content) ? content : this.#serializer.decode(content) };
+  }
+
+  /** Removes all items, and returns their notes. */
+  clear() {
+    const notes = [];
+    for (let link = this.#first; link; link = link.next) notes.push(link.note);
+    this.#first = undefined;
+    this.#last = undefined;
+    this.#size = 0;
+    this.length = 0;
+    return notes;
   }
 }
 

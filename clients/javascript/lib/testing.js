@@ -18,6 +18,7 @@ const { scopes } = require('./scope');
 const { Service, replaceRun } = require('./service');
 const { runStep } = require('./steps');
 const { openStream } = require('./streams');
+const { Tenure } = require('./tenure');
 const { chooseProcedure } = require('./testpools');
 const { sending } = require('./traces');
 
@@ -51,6 +52,8 @@ class TestRun extends Run {
   readerAdded = new Flag();
   /** The value of TestClient.active. */
   chosen = true;
+  /** The default term of calls, jobs, loads and saves. */
+  term = 1;
   /** The errors not yet thrown to the test, from onSession callbacks and from handlers of the Service's own events. @type {unknown[]} */
   failures = [];
   /** Maps "<match> <uri>" to the procedure. @type {Map<string, Procedure>} */
@@ -131,7 +134,7 @@ class TestRun extends Run {
 
   /** @param {Call} call */
   call(call) {
-    return this.invoke(call, (uri) => this.standIns.get(uri) ?? this.ownCallees(uri), { _term: scopes.getStore()?.term ?? 1 });
+    return this.invoke(call, (uri) => this.standIns.get(uri) ?? this.ownCallees(uri), { _term: scopes.getStore()?.term ?? this.term });
   }
 
   /** @param {Call} call */
@@ -237,6 +240,10 @@ class TestClient {
   /** @type {Set<api.RunningJobs>} */
   #jobs = new Set();
   #closed = false;
+  /** @type {Tenure | undefined} */
+  #tenure;
+  /** Settles when the first load of whileActive has ended, or the test has replaced it. @type {Promise<void> | undefined} */
+  #firstLoad;
 
   /**
    * @param {any} service
@@ -257,10 +264,52 @@ class TestClient {
 
   set active(active) {
     this.#run.chosen = Boolean(active);
-    this.#run.noteActivityChange();
+    this.#run.timeline.change(this.#run.chosen);
+  }
+
+  async takeOver({ term = this.#run.term } = {}) {
+    const run = this.#run;
+    run.term = term;
+    this.#firstLoad ??= Promise.resolve();
+    if (run.declared.whileActive && !this.#tenure) {
+      const tenure = new Tenure(run.declared.whileActive, term, run);
+      this.#tenure = tenure;
+      this.active = false;
+      await waitAny([tenure.loaded, tenure.ended]);
+      if (!tenure.loaded.isSet) await this.losePlace();
+    }
+    this.active = true;
+  }
+
+  handOver() {
+    return this.#endTenure((tenure) => tenure.save());
+  }
+
+  losePlace() {
+    return this.#endTenure((tenure) => tenure.drop());
+  }
+
+  /** @param {(tenure: Tenure) => void} end */
+  async #endTenure(end) {
+    const tenure = this.#tenure;
+    this.#firstLoad ??= Promise.resolve();
+    this.#tenure = undefined;
+    this.active = false;
+    if (!tenure) return;
+    tenure.term = this.#run.term;
+    end(tenure);
+    await waitAny([tenure.ended]);
+    if (tenure.failure) throw tenure.failure.error;
+  }
+
+  /** Runs the first load of whileActive. The constructor cannot, because the test adds its stand-ins afterwards. */
+  #loadOnce() {
+    if (!this.#firstLoad && this.#run.chosen) this.#firstLoad = this.takeOver();
+    return this.#firstLoad;
   }
 
   async settle() {
+    if (this.#run.declared.whileActive) await this.#loadOnce();
     if (this.#run.realistic) await this.#run.runSessionCallbacks();
     await this.#run.finishEvents();
   }
@@ -284,7 +333,7 @@ class TestClient {
    * @param {api.TestCallOptions} options
    * @returns {Promise<any>}
    */
-  async call(uri, args = [], { caller, term = 1, ...options } = {}) {
+  async call(uri, args = [], { caller, term = this.#run.term, ...options } = {}) {
     return this.#invoke(new Call(this.#run.serializer, uri, args, options, DEFAULT_TIMEOUT), caller, term);
   }
 
@@ -293,7 +342,7 @@ class TestClient {
    * @param {readonly any[]} args
    * @param {api.TestCallOptions} options
    */
-  [CALL_ALL](uri, args, { caller, term = 1, ...options }) {
+  [CALL_ALL](uri, args, { caller, term = this.#run.term, ...options }) {
     return callEach(prepareCallAll(this.#run.serializer, uri, args, options), (each) => this.#invoke(each, caller, term));
   }
 
@@ -302,7 +351,7 @@ class TestClient {
    * @param {readonly any[]} args
    * @param {api.TestCallOptions} options
    */
-  stream(uri, args = [], { caller, term = 1, ...options } = {}) {
+  stream(uri, args = [], { caller, term = this.#run.term, ...options } = {}) {
     const { maxBacklog, serializer } = this.#run;
     return openStream(() => new Call(serializer, uri, args, options, null), (call) => this.#invoke(call, caller, term), maxBacklog);
   }
@@ -313,6 +362,7 @@ class TestClient {
    * @param {number} term
    */
   async #invoke(call, caller, term) {
+    if (this.#run.declared.whileActive) await this.#loadOnce();
     if (this.#run.realistic) await this.#run.runSessionCallbacks();
     return this.#run.invoke(call, (uri) => this.#run.ownCallees(uri), { _term: term, ...disclose('caller', caller) });
   }
@@ -328,6 +378,7 @@ class TestClient {
     const custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
     const run = this.#run;
     const payload = encodeArguments(run.serializer, args, options.kwargs);
+    if (run.declared.whileActive) await this.#loadOnce();
     if (run.realistic) await run.runSessionCallbacks();
     if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
     const event = run.store(topic, { ...custom, ...disclose('publisher', options.publisher) }, payload);
@@ -336,16 +387,21 @@ class TestClient {
   }
 
   /** @returns {api.RunningJobs} */
-  startJobs({ term = 1 } = {}) {
+  startJobs({ term = this.#run.term } = {}) {
     const run = this.#run;
     if (run.declared.jobs.length === 0) throw new Error('the Service has no job');
     const heldLease = new HeldLease({ held: true, term, recalled: false, until: Infinity });
-    const outcomes = Promise.allSettled(run.declared.jobs.map((job) => heldLease.run(job, run)));
+    run.term = term;
+    const loaded = run.declared.whileActive && this.#loadOnce();
+    const outcomes = Promise.allSettled(run.declared.jobs.map(async (job) => {
+      if (loaded) await loaded;
+      await heldLease.run(job, run);
+    }));
     const returned = settled(outcomes);
     const wait = async () => {
       this.#jobs.delete(jobs);
       for (const outcome of await outcomes) {
-        if (outcome.status === 'rejected' && !(heldLease.lease.lost && outcome.reason?.name === 'AbortError')) throw outcome.reason;
+        if (outcome.status === 'rejected' && !(heldLease.lease.finishing && outcome.reason?.name === 'AbortError')) throw outcome.reason;
       }
     };
     /** @type {api.RunningJobs} */
@@ -383,6 +439,7 @@ class TestClient {
       await Promise.all([...this.#jobs].map((jobs) => jobs.finish()));
       await this.#run.handlers.idle();
       await this.#run.finishEvents();
+      await this.handOver();
     } finally {
       this.active = false;
       this.#restore();

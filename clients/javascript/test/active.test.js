@@ -3,7 +3,7 @@ const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { Service } = require('..');
 const { TestClient } = require('../testing');
-const { ERROR, EVENT, INVOCATION, REGISTER, REGISTERED, YIELD, setUp } = require('./router');
+const { ERROR, EVENT, INVOCATION, REGISTER, REGISTERED, SUBSCRIBE, SUBSCRIBED, YIELD, setUp, until } = require('./router');
 
 /** Returns the request ids of the REGISTERs, which have no answer yet. */
 async function connect(t, ...uris) {
@@ -32,6 +32,24 @@ test('the first read of active is true, and active follows the router', async (t
   }
   peer.socket.terminate();
   await service.waitActive(false);
+});
+
+test('events wait for the election, and a change of active waits for earlier events', async (t) => {
+  const { service, join } = await setUp(t);
+  const seen = [];
+  service.procedure('com.p', () => {});
+  service.subscribe('com.t', async () => {
+    await new Promise(setImmediate);
+    seen.push(service.active);
+  });
+  const peer = await join({ x_reports_activity: true });
+  await until(() => peer.inbox.length === 2);
+  const requests = new Map(peer.inbox.splice(0));
+  const event = [EVENT, 5, 1, {}];
+  peer.sendTogether([SUBSCRIBED, requests.get(SUBSCRIBE), 5], event);
+  peer.sendTogether(notice('com.p', 'active'), [REGISTERED, requests.get(REGISTER), 1], event, notice('com.p', 'standby'), event);
+  await until(() => seen.length === 3);
+  assert.deepEqual(seen, [true, true, false]);
 });
 
 test('the first procedure that may have an election decides', async (t) => {

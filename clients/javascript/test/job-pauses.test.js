@@ -30,7 +30,7 @@ test('the retry delay of a slowly failing job grows enough for another instance 
   }
 
   const logger = { info() {}, warn() {}, error: (line) => pauses.push(Number(/next attempt in (\S+) s/.exec(line)[1])) };
-  const jobs = new Jobs([failing], { logger }, stopping);
+  const jobs = new Jobs([failing], { logger, timeline: { hurry() {} } }, stopping);
   jobs.offer({ request, retired: new Flag() }, [{ uri: 'com.p' }]);
   await jobs.run();
   assert.deepEqual(pauses, [0.5, 1, 2, 4, 2, 0.5]);

@@ -38,6 +38,7 @@ func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	}
 	w.events = r.c.newSubscription(onActiveTopic, eventHandlers{handler: w.handleEvent}, []Options{{resumeOption: false}})
 	w.events.queue.hooks = nil // the handler is not the program's
+	w.events.queue.candidacy = nil
 	if err := r.c.addBinding(ctx, &w.events.binding); err != nil {
 		return fmt.Errorf("%s: %w", onActiveTopic, err)
 	}

@@ -14,6 +14,8 @@ type eventQueue struct {
 	owner atomic.Pointer[Subscription]
 	// hooks points to the hooks of the Service, or is nil.
 	hooks *hooks
+	// candidacy orders the events among the changes of Service.Active, or is nil.
+	candidacy *candidacy
 	// loop is nil except for Service.Events.
 	loop *readingLoop
 	// unhandled counts the events that the handler has not finished, including the batch that run has already taken from the
@@ -24,9 +26,8 @@ type eventQueue struct {
 	// abandoned is true once a stop has given up on the remaining events.
 	abandoned atomic.Bool
 
-	mu sync.Mutex
-	// events holds nil for a call of onGap.
-	events []*Event
+	mu     sync.Mutex
+	events []queuedEvent
 	// running is true while a goroutine runs the method run. Client.busyQueues has the queue for that time.
 	running bool
 	dropped uint64
@@ -36,6 +37,12 @@ type eventQueue struct {
 	reportedLoss bool
 	// overflowed is true once loop.overflow is queued, which is the last event.
 	overflowed bool
+}
+
+// queuedEvent is an event, or a call of onGap if event is nil. period is nil unless the queue has a candidacy.
+type queuedEvent struct {
+	event  *Event
+	period *period
 }
 
 // add queues an event for the handler, or drops it if the queue is full.
@@ -88,14 +95,18 @@ func (q *eventQueue) addGap() {
 // enqueueGap implements addGap. Consecutive gaps are merged. q.mu must be held.
 func (q *eventQueue) enqueueGap() {
 	n := len(q.events)
-	if q.owner.Load().handlers.onGap != nil && !q.overflowed && (n == 0 || q.events[n-1] != nil) {
+	if q.owner.Load().handlers.onGap != nil && !q.overflowed && (n == 0 || q.events[n-1].event != nil) {
 		q.enqueue(nil)
 	}
 }
 
 // enqueue appends e to the queue, and starts the goroutine that calls the handler unless it is running. q.mu must be held.
 func (q *eventQueue) enqueue(e *Event) {
-	q.events = append(q.events, e)
+	queued := queuedEvent{event: e}
+	if q.candidacy != nil {
+		queued.period = q.candidacy.timeline.addEvent()
+	}
+	q.events = append(q.events, queued)
 	if !q.running {
 		q.running = true
 		q.c.busyQueues.add(q)
@@ -104,7 +115,7 @@ func (q *eventQueue) enqueue(e *Event) {
 }
 
 func (q *eventQueue) run() {
-	var spare []*Event
+	var spare []queuedEvent
 	for {
 		q.mu.Lock()
 		events := q.events
@@ -119,13 +130,21 @@ func (q *eventQueue) run() {
 			return
 		}
 		q.mu.Unlock()
-		for i, e := range events {
-			events[i] = nil
-			if !q.abandoned.Load() {
-				q.deliver(e)
-			}
+		for i, queued := range events {
+			events[i] = queuedEvent{}
+			q.deliverInTurn(queued)
 		}
 		spare = events
+	}
+}
+
+func (q *eventQueue) deliverInTurn(queued queuedEvent) {
+	if queued.period != nil {
+		defer q.candidacy.timeline.finishEvent(queued.period)
+		q.candidacy.awaitTurn(q.c.ctx, queued.period)
+	}
+	if !q.abandoned.Load() {
+		q.deliver(queued.event)
 	}
 }
 

@@ -20,8 +20,8 @@ const (
 	// firstJobBackoff and maxJobBackoff bound the pause after a job has failed.
 	firstJobBackoff = 500 * time.Millisecond
 	maxJobBackoff   = 30 * time.Second
-	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. If several
-	// instances share the service's calls, the delay is still long enough for routers to give the job to another instance.
+	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. The
+	// delay is still long enough for routers to give the job to another instance.
 	longRunJobBackoff = 2 * time.Second
 	// jobBackoffResetAfter is how long a job must have run for its earlier failures to be forgotten.
 	jobBackoffResetAfter = 5 * time.Minute
@@ -62,8 +62,25 @@ func (s *Service) untilNextJob() time.Duration {
 	return next
 }
 
+// leaseOnce requests the lease, and runs the jobs once if it is granted.
+func (s *Service) leaseOnce(ctx context.Context, on *session) error {
+	if refusal := s.candidacy.refusal(); refusal != nil {
+		return errors.New(*refusal)
+	}
+	return s.leaseCandidates.leaseOnce(ctx, on, s.runJobs)
+}
+
+// awaitJobs returns when no job runs.
+func (s *Service) awaitJobs() {
+	s.jobsRunning <- struct{}{}
+	<-s.jobsRunning
+}
+
 // runJobs starts each job when it is due, until ctx ends. It returns as soon as no job runs.
 func (s *Service) runJobs(ctx context.Context, lease *Lease) {
+	s.jobsRunning <- struct{}{}
+	defer func() { <-s.jobsRunning }()
+	s.candidacy.timeline.hurry()
 	running := map[*job]bool{}
 	returned := make(chan *job)
 	for {

@@ -150,8 +150,12 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 		return fmt.Errorf("no lease for %s: %w", r.uri, err)
 	}
 	first, err := r.requestLease(ctx, s)
-	if first.Held && !first.Release && time.Now().Before(first.until) {
-		r.runJob(ctx, s, first, job)
+	if first.Held {
+		release := r.c.leaseToken.hold(first.Term)
+		if !first.Release && time.Now().Before(first.until) {
+			r.runJob(ctx, s, first, job)
+		}
+		release()
 	}
 	if first.Held || ctx.Err() != nil { // the router may have granted the lease before the request was canceled
 		releasing, cancel := context.WithTimeout(s.ctx, releaseTimeout)
@@ -200,6 +204,7 @@ func (r *Registration) runJob(ctx context.Context, s *session, first leaseGrant,
 func (r *Registration) requestLease(ctx context.Context, s *session) (leaseGrant, error) {
 	arguments := r.leaseArguments()
 	arguments["wait"] = true
+	r.c.leaseToken.addTo(arguments)
 	sent := time.Now()
 	result, err := s.callMeta(ctx, leaseProcedure, r.uri, arguments)
 	if err != nil {

@@ -81,10 +81,10 @@ type session struct {
 	// unsubscribing maps an id to its last Subscription, if a stop has ended that. It gets events until UNSUBSCRIBED arrives.
 	unsubscribing map[wamp.ID]*Subscription
 	pendingBinds  map[bindingKey]*pendingBind
-	// activity maps the patternKey of a Service's declared procedure to its state. A procedure is absent while it is
-	// unregistered and may have an election. activityChanged, if not nil, is closed at the next change.
-	activity        map[string]wampext.Activity
-	activityChanged chan struct{}
+	// activity maps the patternKey of a Service's declared procedure to its state. A procedure is absent while it awaits
+	// the answer to its REGISTER. unelected is the number of leading procedures without an election.
+	activity  map[string]wampext.Activity
+	unelected int
 	// These peaks let the maps of the same names shrink after a burst.
 	proceduresPeak, topicsPeak, unregisteringPeak, pendingBindsPeak collections.MapPeak
 	// dynamicRequests counts the unanswered REGISTER, UNREGISTER and SUBSCRIBE requests of dynamic bindings. dynamicAnswered,

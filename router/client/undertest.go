@@ -21,6 +21,9 @@ func init() {
 type serviceUnderTest struct {
 	service *Service
 	jobs    []*job
+	state   StateFunc
+	// tenure is nil unless the state is loaded.
+	tenure *Tenure
 }
 
 func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
@@ -35,8 +38,9 @@ func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
 	cfg.Login = nil
 	cfg.HeaderFunc = nil
 	s.configErr = nil // errors in the environment's connection settings no longer matter
-	attached := &serviceUnderTest{service: s, jobs: s.jobs}
+	attached := &serviceUnderTest{service: s, jobs: s.jobs, state: s.state}
 	s.jobs = nil
+	s.state = nil
 	return attached, nil
 }
 
@@ -53,6 +57,37 @@ func (u *serviceUnderTest) RunJobs(wanted, valid context.Context, term uint64) e
 	}
 	running.Wait()
 	return errors.Join(failures...)
+}
+
+func (u *serviceUnderTest) NeedsLoad() bool { return u.state != nil && u.tenure == nil }
+
+func (u *serviceUnderTest) Load(term uint64) error {
+	tenure := startTenure(context.Background(), u.state, term)
+	select {
+	case <-tenure.loaded:
+		u.tenure = tenure
+		return nil
+	case <-tenure.ended:
+		tenure.drop()
+		return tenure.err
+	}
+}
+
+func (u *serviceUnderTest) Unload(term uint64, saves bool) error {
+	tenure := u.tenure
+	if tenure == nil {
+		return nil
+	}
+	u.tenure = nil
+	defer tenure.drop()
+	tenure.term.Store(term)
+	if saves {
+		close(tenure.saveDue)
+	} else {
+		tenure.drop()
+	}
+	<-tenure.ended
+	return tenure.err
 }
 
 func (u *serviceUnderTest) IsReadingTopic(topic string) bool {

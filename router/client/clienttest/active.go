@@ -2,7 +2,7 @@ package clienttest
 
 import "github.com/wamp-operator/wamp-operator/internal/wampext"
 
-// SetActive sets the result of [client.Service.Active], which is true at first. It does not affect calls and jobs.
+// SetActive sets the result of [client.Service.Active], which is true at first. It does not affect calls, jobs and state.
 func (c *Client) SetActive(active bool) {
 	c.router.setActive(active)
 	c.service.Idle(c.t.Context()) // its round trip follows the notices
@@ -18,6 +18,12 @@ func (r *router) setActive(active bool) {
 	for _, b := range r.registrations {
 		r.reportActivity(b)
 	}
+}
+
+func (r *router) isActive() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.activity == wampext.Active
 }
 
 func (r *router) reportActivity(b *binding) {

@@ -40,6 +40,10 @@ type Client struct {
 
 	mu        sync.Mutex
 	published []*client.Event
+
+	// stateMu is held during a load or a save. hasTakenOver is true once the first load is no longer due.
+	stateMu      sync.Mutex
+	hasTakenOver bool
 }
 
 // New runs service until the test ends. Declare all its procedures, jobs and subscriptions first. Its addresses and log-in
@@ -52,6 +56,7 @@ func New(t testing.TB, service *client.Service) *Client {
 	c.driver.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix, NoResume: true})
 	c.driverInternals = c.run(c.driver, true)
 	c.service = c.run(service, false)
+	t.Cleanup(c.saveAtEnd)
 	// Interrupt open calls before the service stops, or it would wait forever for a call that streams results without end.
 	t.Cleanup(c.router.interruptCalls)
 	return c
@@ -139,6 +144,9 @@ func (c *Client) Call(procedure string, args ...any) (*client.Result, error) {
 
 // CallContext is Call with a context, whose end cancels the call.
 func (c *Client) CallContext(ctx context.Context, procedure string, args ...any) (*client.Result, error) {
+	if err := c.loadOnce(); err != nil {
+		return nil, err
+	}
 	c.service.AwaitChanges(ctx)
 	return c.driver.Client().Call(ctx, procedure, args...)
 }
@@ -146,6 +154,7 @@ func (c *Client) CallContext(ctx context.Context, procedure string, args ...any)
 // Publish publishes an event, and waits until the service's handlers and loops over Events have processed it.
 func (c *Client) Publish(topic string, args ...any) {
 	c.t.Helper()
+	c.must(c.loadOnce())
 	c.service.AwaitChanges(c.t.Context())
 	c.must(c.driver.Publish(c.t.Context(), topic, append(slices.Clip(args), client.Options{"acknowledge": true})...))
 	c.awaitIdle(c.service)
@@ -202,9 +211,9 @@ type Jobs struct {
 // StartJobs runs each job of the service once, with a lease that lasts until Finish, Lose or the end of the test. If the
 // test calls neither Finish nor Lose, a job's error fails the test.
 func (c *Client) StartJobs() *Jobs {
-	c.router.mu.Lock()
-	term := c.router.term
-	c.router.mu.Unlock()
+	c.t.Helper()
+	c.must(c.loadOnce())
+	term := c.router.currentTerm()
 	valid, lose := context.WithCancel(context.Background())
 	wanted, finish := context.WithCancel(valid)
 	jobs := &Jobs{finish: finish, lose: lose, returned: make(chan struct{})}

@@ -14,6 +14,11 @@ type Service interface {
 	// RunJobs runs each job once, and returns their errors. Canceling the first context asks the jobs to return. The second
 	// becomes Lease.Context, which ends when the lease is lost.
 	RunJobs(wanted, valid context.Context, term uint64) error
+	// NeedsLoad reports whether the service has a function of WhileActive that is not running. Load runs that function until it
+	// serves. Unload lets it save, or ends its context, and returns its error. These three are not safe for concurrent use.
+	NeedsLoad() bool
+	Load(term uint64) error
+	Unload(term uint64, saves bool) error
 	// IsReadingTopic reports whether a running Service.Events loop has subscribed to this topic or pattern.
 	IsReadingTopic(topic string) bool
 	// Idle reports whether the event handlers and Service.Events loops have processed all events that the router has sent so

@@ -35,6 +35,7 @@ var scenarios = []struct {
 	{"Switchover", switchover, false},
 	{"Active", activeInstance, false},
 	{"ActiveInSplit", activeInstanceInSplit, false},
+	{"KeptState", keptState, false},
 	{"SIGTERM", sigterm, false},
 	{"CallBackAtSIGTERM", callBackAtSIGTERM, false},
 	{"EventHandlerAtSIGTERM", eventHandlerAtSIGTERM, false},

@@ -75,7 +75,7 @@ func startProcess(t *testing.T, name string, command []string, env ...string) *p
 
 // cleanEnv returns the environment without the variables of the developer's shell that would change what a program does.
 func cleanEnv() []string {
-	return testproc.CleanEnv("JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "OWNER", "PYTHONPATH", "NODE_PATH")
+	return testproc.CleanEnv("JOBS", "MAIL", "UNLISTED", "LEDGER", "POOL", "FOLLOW", "LISTEN", "AUTHEXTRA", "OWNER", "COUNTER_FILE", "PYTHONPATH", "NODE_PATH")
 }
 
 func tail(text string) string {

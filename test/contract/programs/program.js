@@ -38,8 +38,32 @@ function makeCharge(service) {
   };
 }
 
+/**
+ * @param {Service} service
+ * @param {string} file
+ */
+function addCounter(service, file) {
+  let count = 0;
+  service.whileActive(async function* () {
+    count = await sleep(50, Number(readFileSync(file, 'utf8')));
+    emit('loaded', { term: service.term });
+    yield;
+    writeFileSync(file, await sleep(50, String(count)));
+  });
+  for (const suffix of ['', ...Array(Number(process.env.RELEASE)).keys()]) {
+    service.procedure(`com.counter.add${suffix}`, async ([ms]) => {
+      await sleep(ms);
+      return ++count;
+    });
+  }
+}
+
 /** @param {Service} service */
 function addProcedures(service) {
+  if (process.env.COUNTER_FILE) {
+    addCounter(service, process.env.COUNTER_FILE);
+    return;
+  }
   if (process.env.LEDGER === '1') {
     service.procedure('com.ledger.book', makeCharge(service));
     service.procedure('com.search.find', makeCharge(service));

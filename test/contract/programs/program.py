@@ -48,7 +48,31 @@ def add_charge(service: Service, uri: str) -> None:
         return {"instance": service.instance, "term": service.term}
 
 
+def add_counter(service: Service, file: Path) -> None:
+    count = 0
+
+    @service.while_active
+    async def state() -> AsyncIterator[None]:
+        nonlocal count
+        count = await asyncio.sleep(0.05, int(file.read_text()))
+        emit("loaded", term=service.term)
+        yield
+        file.write_text(await asyncio.sleep(0.05, str(count)))
+
+    async def add(ms: int) -> int:
+        nonlocal count
+        await asyncio.sleep(ms / 1000)
+        count += 1
+        return count
+
+    for suffix in ["", *range(int(os.environ["RELEASE"]))]:
+        service.procedure(f"com.counter.add{suffix}")(add)
+
+
 def add_procedures(service: Service) -> None:
+    if "COUNTER_FILE" in os.environ:
+        add_counter(service, Path(os.environ["COUNTER_FILE"]))
+        return
     if os.environ.get("LEDGER") == "1":
         add_charge(service, "com.ledger.book")
         add_charge(service, "com.search.find")

@@ -16,6 +16,10 @@ func billing() *client.Service {
 	for name := range strings.FieldsSeq(strings.ReplaceAll(os.Getenv("JOBS"), ",", " ")) {
 		service.Job(job(service, name))
 	}
+	if file := os.Getenv("COUNTER_FILE"); file != "" {
+		addCounter(service, file)
+		return service
+	}
 	if os.Getenv("LEDGER") == "1" {
 		service.Procedure("com.ledger.book", timed(service, wait))
 		service.Procedure("com.search.find", timed(service, wait))

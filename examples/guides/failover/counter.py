@@ -1,0 +1,36 @@
+"""Keeps a count in the memory of the active instance, and passes it on in a file, which stands for your database."""
+
+from collections.abc import AsyncIterator
+from pathlib import Path
+
+from wamp_service import Service
+
+service = Service()
+count = 0
+
+
+async def load() -> int:
+    return int(Path("count").read_text()) if Path("count").exists() else 0
+
+
+async def save(value: int) -> None:
+    Path("count").write_text(str(value))
+
+
+@service.while_active
+async def state() -> AsyncIterator[None]:
+    global count
+    count = await load()  # calls wait for this
+    yield
+    await save(count)  # after the last call; the successor loads after it
+
+
+@service.procedure("com.billing.next")
+async def next_number() -> int:
+    global count
+    count += 1
+    return count
+
+
+if __name__ == "__main__":
+    service.run()

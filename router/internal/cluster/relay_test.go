@@ -348,9 +348,9 @@ func TestRelayEndsAtOnceAfterASplit(t *testing.T) {
 		broke := nodes[0].links.LinkTo(nodes[1].self.ID).Done
 		net.Split([]string{"10.0.0.1"}, []string{"10.0.0.2"})
 		<-broke
-		time.Sleep(link.DialWait / 2)
+		time.Sleep(link.DialWait - link.RedialInterval/2) // until after the dial's last attempt
 		net.Heal()
-		time.Sleep(link.DialWait/2 + 100*time.Millisecond)
+		time.Sleep(link.RedialInterval/2 + 100*time.Millisecond)
 
 		relinked := nodes[0].links.LinkTo(nodes[1].self.ID)
 		switch {

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"sync"
@@ -43,9 +44,9 @@ type Mesh struct {
 	stop      context.CancelFunc
 	wg        sync.WaitGroup
 	mu        sync.Mutex
-	unpaired  map[Hello]*stream // control connections whose link still lacks its second connection, which carries calls
-	dials     map[member.ID]context.CancelFunc
-	addresses map[member.ID]string // maps each member to the address where it accepts links
+	unpaired  map[Hello]*stream       // control connections whose link still lacks its second connection, which carries calls
+	dials     map[member.ID]time.Time // maps each member that is dialed to when it was forgotten, or to the zero time
+	addresses map[member.ID]string    // maps each member to the address where it accepts links
 	active    map[*Link]struct{}
 }
 
@@ -55,7 +56,7 @@ func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *
 	ctx, stop := context.WithCancel(context.Background())
 	l := &Mesh{
 		self: self, listener: ln, tls: config, dialer: f, logger: logger, serve: serve, possibleRelays: through, ctx: ctx, stop: stop,
-		unpaired: map[Hello]*stream{}, dials: map[member.ID]context.CancelFunc{}, addresses: map[member.ID]string{},
+		unpaired: map[Hello]*stream{}, dials: map[member.ID]time.Time{}, addresses: map[member.ID]string{},
 		relays: newRelays(), active: map[*Link]struct{}{},
 	}
 	l.wg.Go(l.accept)
@@ -89,44 +90,55 @@ func (m *Mesh) Connect(id member.ID, replica, addr string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.addresses[id] = addr
-	if m.self.From >= id || m.dials[id] != nil || m.ctx.Err() != nil {
+	if m.self.From >= id || m.ctx.Err() != nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(m.ctx)
-	m.dials[id] = cancel
-	m.wg.Go(func() { m.keepLinked(ctx, id, replica, addr) })
+	_, dialed := m.dials[id]
+	m.dials[id] = time.Time{}
+	if !dialed {
+		m.wg.Go(func() { m.keepLinked(m.ctx, id, replica, addr) })
+	}
 }
 
-// Forget stops dialing a member that is gone for good.
+// Forget stops dialing a member that gossip has found dead. While the member's host does not answer, dialing goes on for
+// dialForgottenFor.
 func (m *Mesh) Forget(id member.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.addresses, id)
-	if cancel := m.dials[id]; cancel != nil {
-		cancel()
-		delete(m.dials, id)
+	if forgotten, dialed := m.dials[id]; dialed && forgotten.IsZero() {
+		m.dials[id] = time.Now()
 	}
 }
 
-// keepLinked dials a member and serves the link, and redials with backoff until ctx ends.
+// stopDialing reports whether a member was forgotten at least the given time ago, and then records that it is no longer dialed.
+func (m *Mesh) stopDialing(id member.ID, after time.Duration) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	forgotten := m.dials[id]
+	if forgotten.IsZero() || time.Since(forgotten) < after {
+		return false
+	}
+	delete(m.dials, id)
+	return true
+}
+
+// keepLinked dials a member and serves the link, and redials with backoff until the member is forgotten or ctx ends.
 func (m *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr string) {
 	const first, most = 5 * time.Millisecond, 500 * time.Millisecond
 	pauses := backoff.ExponentialBackOff{InitialInterval: first, Multiplier: 2, MaxInterval: most, RandomizationFactor: 0.5}
 	logged := ""
 	d := connector{mesh: m, id: id, replica: replica, addr: addr}
-	for ctx.Err() == nil {
-		if link := m.LinkTo(id); link != nil {
-			// An earlier link is still up, because it survived while gossip declared the member dead and then alive again.
-			// Wait until it breaks before dialing.
-			select {
-			case <-ctx.Done():
-			case <-link.Done:
-			}
-		} else if link, err := d.dial(ctx); err == nil {
+	for ctx.Err() == nil && !m.stopDialing(id, dialForgottenFor) {
+		link, err := d.dial(ctx)
+		switch {
+		case err == nil:
 			pauses.Reset()
 			logged = ""
 			d.serve(link)
-		} else if err.Error() != logged && ctx.Err() == nil {
+		case !isTimeout(d.lastErr) && m.stopDialing(id, 0):
+			return
+		case err.Error() != logged && ctx.Err() == nil:
 			logged = err.Error()
 			m.logger.Warn("cannot link to router", "member", id, "address", addr, "error", err)
 		}
@@ -190,9 +202,14 @@ func (m *Mesh) accept() {
 			continue
 		}
 		m.wg.Go(func() {
-			if err := m.handshake(conn); err != nil && m.ctx.Err() == nil {
+			err := m.handshake(conn)
+			if err == nil {
+				return
+			}
+			_ = conn.Close()
+			// dialWithin and HasExited close connections without having sent anything.
+			if m.ctx.Err() == nil && !errors.Is(err, io.EOF) {
 				m.logger.Warn("refused a link", "from", conn.RemoteAddr().String(), "error", err)
-				_ = conn.Close()
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
+	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -49,6 +50,16 @@ func (d *driver) Output(out control.Output) {
 		n.callbacks.add(func() { n.host.Message(t.Realm, t.Session, t.Content) })
 	}
 	n.metaEvents.add(out.MetaEvents)
+	for _, id := range out.ExitChecks {
+		n.wg.Go(func() { n.checkExit(id) })
+	}
+}
+
+// checkExit informs the state machine if the process of a member has exited.
+func (n *Node) checkExit(id member.ID) {
+	if n.links.HasExited(id) {
+		n.step(func(m *control.Machine) { m.MemberExited(id) })
+	}
 }
 
 // AfterStep implements core.Driver.

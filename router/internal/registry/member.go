@@ -37,7 +37,7 @@ type Member struct {
 	// Link is the current or last link to the member; nil before the first one.
 	Link atomic.Pointer[Link]
 	// LastConfirmed is the time at which this replica sent the last heartbeat that the member has
-	// confirmed on the current links, by MonotonicNanos. It is 0 after they broke.
+	// confirmed on the current links, by MonotonicNanos. It is 0 until the first confirmation.
 	LastConfirmed atomic.Int64
 	// LastLostCall is the sequence number of the last call that this router made before the links to the member broke.
 	LastLostCall atomic.Uint64

@@ -271,6 +271,12 @@ func (l *CalleeList) Survivor() *Entry {
 	return stays
 }
 
+// Replaced reports whether e is about to lose its registration under the policy Single, because a majority has given the
+// procedure to a newer callee.
+func (l *CalleeList) Replaced(e *Entry) bool {
+	return l.newestWinsConflict && !l.Held && e.Invoke == Single && e.Stamp != l.Survivor().Stamp
+}
+
 // Rivals returns the callees that must lose their registration because another callee keeps the procedure under the policy
 // Single. Callees that registered under another policy are not included, since a change of policy removes no callee. For a
 // procedure of a service it returns nil: the service's election resolves such conflicts.

@@ -37,7 +37,7 @@ type Table struct {
 	// AnyMemberInDoubt is true while Member.InDoubt is true for some member.
 	AnyMemberInDoubt atomic.Bool
 	// LacksListAfterSplit is true, with partitionPolicy Majority, while this router has been without a majority and still lacks the
-	// list of a router that others reach. The active callee of a procedure may be on that list.
+	// current list of a router that others reach. The active callee of a procedure may be on that list.
 	LacksListAfterSplit atomic.Bool
 	// ListsOutdated is true while this router may lack a registration that has been confirmed to its callee, because the path
 	// to a router that others reach is broken.

@@ -9,10 +9,13 @@ import (
 )
 
 // awaitsMajority reports whether calls for the local callee e must wait, because it may have been replaced on the other side
-// of a split. Such a callee counts as busy and not as paused, since that keeps each caller's order across procedures. via may
-// be nil.
+// of a split. If it is known to be replaced, the caller's router may not know the successor yet. Such a callee counts as busy
+// and not as paused, since that keeps each caller's order across procedures. via may be nil.
 func (rt *Router) awaitsMajority(via *backlog.Via, v *registry.CalleeList, e *registry.Entry) bool {
-	return e.Member == rt.self && v.NeedsMajority && !v.Exclusive && !rt.table.MayServeUnelected(rt.clock.ReadTime(via))
+	if e.Member != rt.self || !v.NeedsMajority || v.Exclusive {
+		return false
+	}
+	return v.Replaced(e) || !rt.table.MayServeUnelected(rt.clock.ReadTime(via))
 }
 
 // paused reports whether calls for the callee e must wait, because it is reconnecting, is drained, is handing over, or is

@@ -39,16 +39,17 @@
 // When an owner crashes, no other member knows of the last turns that went to the owner's own callees. The position of a
 // rotation is kept for a minute after the last callee has left. An owner that ran no step for half a second, because it was
 // paused or starved of CPU, may have been replaced. It decides nothing until other members have confirmed that they kept
-// their links to it (ownership.go). By default its rotations continue meanwhile, if all members learned before the pause
-// that it is short of CPU, and so wait for it (registry.Table.PeersArePatient).
+// their links to it (ownership.go). Its rotations continue meanwhile, if the members learned before the pause
+// that it is short of CPU, and so wait for it (registry.Table.PeersKeepLinks).
 //
 // # Splits
 //
 // With the partition policy Majority, the default, a member decides only while more than half of the replicas have confirmed
 // its heartbeats within the last 0.8 s. That is its mandate, which HasLease calls a lease. The others replace it when a
 // majority has been without links to it for longer than that (majority.go, registry/lease.go), or at once if it has stopped in
-// order (gone.go). A member also needs a majority to deliver calls of single, first and last. Package majority decides which
-// replicas count, also while their number changes (quorum.go).
+// order (gone.go). Its slots also move at once if its process has exited (exited.go). A member also needs a majority to deliver
+// calls of single, first and last, and after a split the lists of all members that its peers reach (rejoin.go). Package majority
+// decides which replicas count, also while their number changes (quorum.go).
 //
 // With AllSides, each part of a split cluster continues by itself. When the parts meet again, the owner with the lower epoch
 // steps down, lists are exchanged, and of two callees of a single procedure one is revoked (conflicts.go).

@@ -117,11 +117,13 @@ type Machine struct {
 	metServingRouter bool                  // a router had finished starting when it linked to this one; see foundedCluster
 	founded          bool                  // foundedCluster has been true, and so stays true when a router is lost
 	ownershipCheck   *ownershipCheck       // set while this router verifies that it still owns its procedures
-	lastMajorityAt   time.Time             // when a majority of the routers last confirmed this router's heartbeats
+	lastMajorityAt   time.Time             // when a majority of the routers last confirmed this router's heartbeats or probes
 	// linkMissingSince is the time since which other members have had a link to a member that this one cannot reach.
 	linkMissingSince time.Time
-	// wasIsolated is true from the time when this router hears no majority until it has the lists of all routers that its peers reach.
-	wasIsolated   bool
+	// rejoining is true from the time when this router lacks a majority until it has exchanged lists with a majority, and with all
+	// routers that its peers reach. rejoinProbe is the number of the probe that their links must have answered, or be younger than.
+	rejoining     bool
+	rejoinProbe   uint64
 	minoritySince time.Time             // since when there has been no majority; zero if there is one
 	namePrefix    string                // precedes the ordinal in replica names, such as "demo-"
 	conflicts     registrationConflicts // conflicting registrations after a network partition
@@ -161,6 +163,8 @@ type Output struct {
 	MembersChanged    bool                 // the set of members or their states changed
 	Transfers         []*ListTransfer
 	Removals          []*Removal
+	// ExitChecks lists members whose process may have exited. The caller must call MemberExited for each that it finds so.
+	ExitChecks []member.ID
 }
 
 // KeptRequest is a member's request for the retained events and event history of a realm.

@@ -12,8 +12,8 @@ import (
 // the router routes no round-robin calls and approves no registrations. A peer whose link stayed up has not declared it
 // gone, and confirms that with the next heartbeat. Only if links broke must the ownership be acquired again.
 //
-// There is one exception. If the router knows that its peers wait longer than usual before they declare it gone, it keeps
-// routing round-robin calls and acquiring hash slots during the check; see registry.Table.PeersArePatient.
+// There is one exception. If the router knows that its peers still keep their links to it, it keeps routing round-robin calls and
+// acquiring hash slots during the check; see registry.Table.PeersKeepLinks.
 type ownershipCheck struct {
 	// since is when this router last began or extended the check that it still owns its procedures. probe is the number of
 	// the probe message that it sent then. A peer confirms the ownership by answering that probe, or by confirming a later
@@ -34,8 +34,10 @@ type checkedLink struct {
 // checkOwnership starts or extends a check that no other router has taken over the procedures that this router owns.
 // certainUntil is the last time at which that was certain.
 func (m *Machine) checkOwnership(certainUntil time.Time) {
-	if !m.Table.PeersArePatient(m.Now) {
-		m.currentSlotClaim = nil // the peers may have accepted another router as the owner meanwhile
+	// With AllSides, any peer may have accepted another router as the owner meanwhile. With Majority, that takes so many broken
+	// links that resolveOwnership gives up the claim.
+	if m.Table.Quorum.Load() == 0 && !m.Table.PeersKeepLinks(m.Now) {
+		m.currentSlotClaim = nil
 	}
 	m.slotsChanged = true
 	if m.ownershipCheck == nil {
@@ -84,6 +86,7 @@ func (m *Machine) resolveOwnership() {
 		m.releaseSlots()
 	case kept:
 		m.minoritySince = time.Time{}
+		m.lastMajorityAt = m.ownershipCheck.since
 		m.endOwnershipCheck()
 	}
 }

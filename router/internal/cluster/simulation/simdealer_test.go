@@ -250,6 +250,7 @@ func (t *simTarget) Deliver(d *calls.Delivery) error {
 	call := w.callOf(d.Payload)
 	w.byCaller[d.Caller] = call
 	call.tried = len(d.Tried) > 0
+	w.judgeOneServingCallee(c, call)
 	before := c.node.calls.Memory.Used()
 	err := t.Client.Deliver(d)
 	w.deliveredBytes += c.node.calls.Memory.Used() - before

@@ -20,6 +20,8 @@ type simFaults struct {
 	silence time.Duration
 	// starve is set only by the tests in starved_test.go.
 	starve time.Duration
+	// replace and resetAll are set only by the tests in majorityfaults_test.go.
+	replace, resetAll time.Duration
 	// The following faults are enabled only by withBrokenNetwork.
 	stop, sizeLimit, resets, outage, delay, narrow time.Duration
 }
@@ -68,7 +70,7 @@ func (w *simCluster) scheduleFaults(t simFaults, end time.Time) {
 		{t.oneWay, w.cutRandomLinkOneWay}, {t.split, w.splitRandomly}, {t.flap, w.flapRandomSplit}, {t.longStep, w.blockRandomStateMachine},
 		{t.starve, w.starveRandomRouter}, {t.stop, w.stopRandomConnection}, {t.sizeLimit, w.limitSizeOnRandomLink}, {t.resets, w.resetRandomLinkRepeatedly},
 		{t.outage, w.isolateRandomRouter}, {t.delay, w.delayRandomLink}, {t.narrow, w.throttleRandomLink},
-		{t.silence, w.silenceRandomCallee},
+		{t.silence, w.silenceRandomCallee}, {t.replace, w.pauseUntilReplaced}, {t.resetAll, w.resetAllLinksOfRandomRouter},
 	} {
 		if f.mean > 0 {
 			w.repeatRandomly(f.mean, end, f.do)

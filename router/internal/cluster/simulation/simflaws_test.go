@@ -130,3 +130,31 @@ func expectViolation(t *testing.T, want string, planted flaw.Flaw, seeds uint64,
 	}
 	t.Errorf("none of %d seeds failed with %q, want that violation", seeds, want)
 }
+
+func TestSimulationNoticesEachPlantedFlawOfMajority(t *testing.T) {
+	for name, c := range map[string]struct {
+		flaw flaw.Flaw
+		run  simRun
+		want string
+	}{
+		"a replaced callee serves when its router returns": {flaw.ServesWithStaleLists, runReplacedCallees, "beside its successor"},
+		"a redial waits for a second":                      {flaw.SlowRedial, runShortOutage, "wamp.error.unavailable"},
+		"starved routers choose no callees":                {flaw.StarvedOwnerStops, starvedRotation(withMajorityPolicy), "want all answered"},
+		"pools wait for a killed router":                   {flaw.AwaitsExitedOwner, runKilledRouter, "want a result within"},
+		"a router without links is replaced at once":       {flaw.ReplacesLiveOwner, runLostLinks, "P2"},
+		"the callee of a pool stays in a minority":         {flaw.PoolStaysInMinority, runPoolInMinority, "sends its callee away"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			flaw.Plant(t, c.flaw)
+			const seeds = 30
+			for seed := range uint64(seeds) {
+				err := c.run(t, seed).net.failed
+				if err != nil && strings.Contains(err.Error(), c.want) {
+					t.Logf("seed %d: %v", seed, err)
+					return
+				}
+			}
+			t.Errorf("none of %d seeds failed with %q, want that violation", seeds, c.want)
+		})
+	}
+}

@@ -93,7 +93,7 @@ func (w *simCluster) checkPairInvariants(a, b *simNode) {
 	s := w.net
 	for _, slot := range simSlots {
 		x, y := &a.m.Table.Slots[slot], &b.m.Table.Slots[slot]
-		if a.m.Table.DealingEpoch(x, a.Now()) != 0 && b.m.Table.DealingEpoch(y, b.Now()) != 0 && (!s.wereSeparated(a, b, s.now, s.now) || w.mayActAsOwner(a) && w.mayActAsOwner(b)) {
+		if a.m.Table.DealingEpoch(x, a.Now()) != 0 && b.m.Table.DealingEpoch(y, b.Now()) != 0 && !w.mayBothDeal(a, b) {
 			s.fail("P2: slot %d has two owners: %s in epoch %d, %s in epoch %d; separate: %v", slot, a.id, x.Active.Load(), b.id, y.Active.Load(), s.parts[orderedPair(a, b)])
 		}
 	}
@@ -104,6 +104,15 @@ func (w *simCluster) checkPairInvariants(a, b *simNode) {
 			}
 		}
 	}
+}
+
+// mayBothDeal reports whether two members may both run the same rotation now. In Majority mode, one of them must be starved.
+func (w *simCluster) mayBothDeal(a, b *simNode) bool {
+	now := w.net.now
+	if w.net.quorum == 0 {
+		return w.net.wereSeparated(a, b, now, now)
+	}
+	return w.isStarvedAndCutOff(a, b, now) || w.isStarvedAndCutOff(b, a, now)
 }
 
 // mayActAsOwner reports whether a member may act as an owner in Majority mode.

@@ -276,7 +276,11 @@ func (n *simNode) dial(to *simNode, pause time.Duration) {
 	n.dialing[to.id] = true
 	var try func(pause time.Duration)
 	try = func(pause time.Duration) {
-		n.later(pause/2+s.randomDuration(0, pause), func() {
+		wait := pause/2 + s.randomDuration(0, pause)
+		if s.redialEvery > 0 && s.isCut(n, to) {
+			wait = s.redialEvery
+		}
+		n.later(wait, func() {
 			if !n.knows[to] || to.dead || n.links[to.id] != nil {
 				n.dialing[to.id] = false
 				return

@@ -41,6 +41,8 @@ type simNet struct {
 	drawLinkTimeout func() time.Duration
 	// lateNotice is how much longer than after a clean cut, with the default linkTimeout, a broken link may stay in use.
 	lateNotice time.Duration
+	// redialEvery, if it is not 0, is the time between the connection attempts of a member whose packets are dropped.
+	redialEvery time.Duration
 	// keepsDeadConnections makes members keep a link as long as one of its connections works.
 	keepsDeadConnections bool
 	// tickEvery is the interval between the ticks of a member's state machine.

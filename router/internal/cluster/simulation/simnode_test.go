@@ -34,6 +34,8 @@ type simNode struct {
 	dialing map[member.ID]bool
 	knows   map[*simNode]bool // the members that gossip considers alive
 	dead    bool
+	// vanished is true if the member's host has died with it. rejects is true while a firewall refuses connections to the member.
+	vanished, rejects bool
 
 	// The member's clock is ahead by skew, and gains drift every second.
 	skew, drift time.Duration
@@ -42,6 +44,7 @@ type simNode struct {
 	starved bool
 	// starvedUntil is when the member's latest starvation ends, or zero.
 	starvedUntil time.Time
+	starvations  []simPart
 	// ownLinkTimeout is the member's linkTimeout, or 0 for the default.
 	ownLinkTimeout time.Duration
 	// unlinked is when the member last lost a link, or zero.
@@ -322,6 +325,7 @@ func (s *simNet) crash(n *simNode, silent bool) {
 	}
 	s.note("crash %s, silent %v", n.id, silent)
 	n.dead = true
+	n.vanished = silent
 	n.timers, n.inbox = nil, nil
 	for _, other := range s.nodes {
 		l := other.links[n.id]
@@ -377,6 +381,9 @@ func (n *simNode) Go(f func()) { n.later(n.net.randomDuration(0, 5*time.Millisec
 func (n *simNode) Output(out control.Output) {
 	n.callbacks = append(n.callbacks, out.Callbacks...)
 	n.revocations = append(n.revocations, out.Revoked...)
+	for _, id := range out.ExitChecks {
+		n.checkExit(id)
+	}
 	for _, e := range out.MetaEvents {
 		if e.Announcement != nil {
 			n.later(n.net.randomDuration(0, time.Millisecond), e.Announcement.Published)

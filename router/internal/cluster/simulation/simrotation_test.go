@@ -182,8 +182,17 @@ func (w *simCluster) judgeRotation(uri string) {
 }
 
 // judgeOwnerEpochs checks that in Majority mode no member dealt a turn between two turns of another owner, even during a split.
+// The exception is a starved owner that was cut off, and had been replaced.
 func (w *simCluster) judgeOwnerEpochs(uri string, turns []*simTurn) {
 	turns = slices.SortedStableFunc(slices.Values(turns), func(a, b *simTurn) int { return a.dealt.Compare(b.dealt) })
+	var newest *simTurn
+	turns = slices.DeleteFunc(turns, func(t *simTurn) bool {
+		if newest == nil || t.Epoch >= newest.Epoch {
+			newest = t
+			return false
+		}
+		return w.isStarvedAndCutOff(t.by, newest.by, t.dealt)
+	})
 	over := map[simOwnerEpoch]*simTurn{}
 	for i, t := range turns {
 		if before := over[simOwnerEpoch{t.by, t.Epoch}]; before != nil {

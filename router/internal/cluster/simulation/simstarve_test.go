@@ -116,6 +116,7 @@ func (n *simNode) starve(pattern simStarvation, end time.Time) {
 	s.note("%s is starved: %+v", n.id, pattern)
 	n.starved = true
 	n.starvedUntil = end
+	n.starvations = append(n.starvations, simPart{s.now, end})
 	about := func(d time.Duration) time.Duration {
 		if pattern.varies {
 			return s.randomDuration(d/2, d*3/2)

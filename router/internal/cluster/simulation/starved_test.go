@@ -24,7 +24,8 @@ func TestSimulationOfCPUStarvedRoutersKeepsAllGuarantees(t *testing.T) {
 	seeds := testrun.Seeds(t, 6, 6, 25) // six seeds cover each kind of starvedFixture
 	for name, run := range map[string]simRun{
 		"the active instance keeps its term":                    runStarvedTerm,
-		"round-robin calls succeed in order":                    runStarvedRotation,
+		"round-robin calls succeed in order":                    starvedRotation(withAllSidesPolicy),
+		"round-robin calls succeed in order with Majority":      starvedRotation(withMajorityPolicy),
 		"failover keeps one active callee under further faults": runStarvedFailover,
 		"service edits keep their guarantees":                   runStarvedEdits,
 		"calls keep their guarantees under further faults":      runStarvedCalls,
@@ -67,6 +68,8 @@ type starvedFixture struct {
 	// onlyFirst reports that only the first router is starved. inTurn reports that all are, and that no two run at once.
 	onlyFirst, inTurn bool
 	scales            bool
+	// briefly reports that routers which take turns stop for only 400 ms, and run for 100 ms.
+	briefly bool
 }
 
 func newStarvedFixture(seed uint64, policy func(simFaults) simOption, options []simOption) *starvedFixture {
@@ -88,6 +91,8 @@ func (s *starvedFixture) beginStarvation() {
 	turn := s.net.randomDuration(280*time.Millisecond, 450*time.Millisecond)
 	for i, n := range s.net.nodes {
 		switch {
+		case s.inTurn && s.briefly:
+			n.starve(simStarvation{offset: time.Duration(i) * time.Second / 6, stop: 400 * time.Millisecond, run: 100 * time.Millisecond}, s.end)
 		case s.inTurn:
 			n.starve(simStarvation{offset: time.Duration(i) * turn, stop: 2 * turn, run: turn}, s.end)
 		case i == 0 || !s.onlyFirst:
@@ -183,10 +188,18 @@ func (c *starvedCaller) Answer(a *calls.Answer) {
 	c.countedCaller.Answer(a)
 }
 
-// runStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
-func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simCluster {
+// starvedRotation returns runStarvedRotation for a partition policy.
+func starvedRotation(policy func(simFaults) simOption) simRun {
+	return func(_ *testing.T, seed uint64, options ...simOption) *simCluster {
+		return runStarvedRotation(seed, policy, options)
+	}
+}
+
+// runStarvedRotation checks that the calls of each router succeed, in one rotation.
+func runStarvedRotation(seed uint64, policy func(simFaults) simOption, options []simOption) *simCluster {
 	const procedures = 6
-	s := newStarvedFixture(seed, withAllSidesPolicy, options)
+	s := newStarvedFixture(seed, policy, options)
+	s.briefly = seed%12 < 3
 	routers := slices.Clone(s.net.nodes)
 	uri := func(procedure int) string { return fmt.Sprint("work.", procedure) }
 	// The two callees of a procedure share a router, so that turns arrive in the order in which they were dealt.
@@ -226,7 +239,8 @@ func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simClu
 	return s.simCluster
 }
 
-// A starved owner that resumes deals turns at once, but grants no registration. In Majority mode it does neither.
+// A starved owner that resumes deals turns at once, but grants no registration. In Majority mode, it serves no callee of
+// single, first or last either.
 func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []int{0, 3} {
@@ -235,8 +249,11 @@ func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t 
 		w.run(simStarvationLeadTime + time.Second)
 		table := w.n.m.Table
 		slot := &table.Slots[w.slot]
-		if deals := table.DealingEpoch(slot, w.n.Now()) != 0; deals != (quorum == 0) {
-			t.Errorf("quorum %d: the resumed owner would route calls: %t, want that only without a quorum", quorum, deals)
+		if table.DealingEpoch(slot, w.n.Now()) == 0 {
+			t.Errorf("quorum %d: the resumed owner would route no calls, want it to", quorum)
+		}
+		if serves := table.MayServeUnelected(w.n.Now()); serves != (quorum == 0) {
+			t.Errorf("quorum %d: the resumed router would serve a callee of single: %t, want that only without a quorum", quorum, serves)
 		}
 		if table.ActingEpoch(slot, w.n.Now()) != 0 {
 			t.Errorf("quorum %d: the resumed owner would grant registrations, want it to wait for its ownership check", quorum)
@@ -245,6 +262,9 @@ func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t 
 			t.Errorf("quorum %d: the owner would route calls after its peers have given it up, want DealingEpoch = 0", quorum)
 		}
 		w.n.links[w.net.nodes[1].id].beats.confirmed = time.Time{}
+		if quorum > 0 { // one patient peer completes a majority
+			w.n.links[w.net.nodes[2].id].beats.confirmed = time.Time{}
+		}
 		if table.DealingEpoch(slot, w.n.Now()) != 0 {
 			t.Errorf("quorum %d: the owner would route calls although a peer may not know that it is slow, want DealingEpoch = 0", quorum)
 		}
@@ -254,7 +274,11 @@ func TestCPUStarvedRouterRoutesCallsButDelaysNewRegistrationsRightAfterAStall(t 
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
 func TestCPUStarvedRoutersTakeOverTheCallRoutingOfACrashedRouter(t *testing.T) {
 	t.Parallel()
-	s := newStarvedFixture(1, withAllSidesPolicy, nil)
+	t.Run("AllSides", func(t *testing.T) { expectStarvedTakeOver(t, newStarvedFixture(1, withAllSidesPolicy, nil)) })
+	t.Run("Majority", func(t *testing.T) { expectStarvedTakeOver(t, newStarvedFixture(1, withMajorityPolicy, nil)) })
+}
+
+func expectStarvedTakeOver(t *testing.T, s *starvedFixture) {
 	s.beginStarvation()
 	lost := s.start()
 	s.advance(starvationDuration / 2)

@@ -122,6 +122,8 @@ type fault struct {
 	replica int
 	after   time.Duration // delay since the start of the run or the end of the previous fault
 	lasts   time.Duration
+	// script, if it is not nil, injects and ends a variant of the fault.
+	script func()
 }
 
 // shared reports whether the procedure's policy spreads calls over all callees.

@@ -218,21 +218,23 @@ func (r *run) inject(faults []fault) {
 		r.checkCounters()
 		o := &outage{f, span{r.now(), forever}, forever}
 		r.do(func() { r.outages = append(r.outages, o) })
-		switch f.kind {
-		case drain:
+		switch {
+		case f.script != nil:
+			f.script()
+		case f.kind == drain:
 			<-c.Drain(f.replica)
 			r.do(func() { o.to = r.now() })
 			r.restart(f.replica)
-		case kill:
+		case f.kind == kill:
 			c.Kill(f.replica)
 			r.do(func() { o.to = r.now() + slack })
 			time.Sleep(f.lasts)
 			r.restart(f.replica)
-		case pause:
+		case f.kind == pause:
 			c.Pause(f.replica)
 			time.Sleep(f.lasts)
 			c.Resume(f.replica)
-		case split:
+		case f.kind == split:
 			c.Split(f.replica)
 			time.Sleep(f.lasts)
 			c.Heal()

@@ -153,6 +153,8 @@ func (s *session) handle(m *wamp.Message, args []any) {
 		s.read(m.Dict, args)
 	case m.Type == wamp.Event:
 		s.event(s.topics[m.ID], args[0])
+	case m.Type == wamp.Unregistered && m.Request == 0:
+		s.revoked(m)
 	case s.replies[m.Request] == nil:
 		s.run.failf("protocol", "%v got %v %s for request %d, which is not open", s, m.Type, m.URI, m.Request)
 	default:

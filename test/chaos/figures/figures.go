@@ -122,6 +122,7 @@ func All() []Figure {
 		{"single", 2 * time.Minute, single},
 		{"heal", 4 * time.Minute, heal},
 		{"planned", 3 * time.Minute, planned},
+		{"crashed", 3 * time.Minute, crashed},
 		{"silent", 3 * time.Minute, silent},
 		{"many", 3 * time.Minute, many},
 		{"idle", 2 * time.Minute, idle},

@@ -21,6 +21,8 @@ type ownerChange struct {
 	back   func(c *cluster, victim int, before string) error
 	// If both is true, the return of the replica is measured as well as its departure.
 	both bool
+	// losesCalls is true if the calls that the replica holds when it leaves may fail with wamp.error.canceled.
+	losesCalls bool
 }
 
 // ownershipProcedures is the number of procedures that are called while their owners change.
@@ -91,10 +93,11 @@ func (o ownerChange) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	b.answered(int64(calls), int64(unanswered))
 	b.logf("%d changes: longest waits %v, when it left %v; of %d calls %d ended in an error, %d without an answer", len(longest), longest, leaving, calls, failed, unanswered)
-	return []Row{
-		{o.what + ": longest wait of a call", o.aim, longest.String(), aim(longest.at(.99) < o.limit)},
-		{"... calls that ended in an error", "0", fmt.Sprintf("%d of %d", failed, calls), promise(failed == 0)},
-	}, nil
+	rows := []Row{{o.what + ": longest wait of a call", o.aim, longest.String(), aim(longest.at(.99) < o.limit)}}
+	if !o.losesCalls {
+		rows = append(rows, Row{"... calls that ended in an error", "0", fmt.Sprintf("%d of %d", failed, calls), promise(failed == 0)})
+	}
+	return rows, nil
 }
 
 func planned(ctx context.Context, b *Bench) ([]Row, error) {
@@ -106,18 +109,22 @@ func planned(ctx context.Context, b *Bench) ([]Row, error) {
 	}.measure(ctx, b)
 }
 
+func crashed(ctx context.Context, b *Bench) ([]Row, error) {
+	return ownerChange{
+		what: "owner killed (SIGKILL)", aim: "p99 < 150 ms", limit: 150 * time.Millisecond, rounds: 12, losesCalls: true,
+		leave:  func(c *cluster, i int) error { return c.Replicas[i].Kill() },
+		settle: 1500 * time.Millisecond,
+		back:   func(c *cluster, i int, before string) error { return c.startAgain(c.Replicas[i], before) },
+	}.measure(ctx, b)
+}
+
 func silent(ctx context.Context, b *Bench) ([]Row, error) {
-	rows, err := ownerChange{
-		what: "owner silent (SIGSTOP)", aim: "p99 < 1.5 s", limit: 1500 * time.Millisecond, rounds: 12,
+	return ownerChange{
+		what: "owner silent (SIGSTOP)", aim: "p99 < 1.5 s", limit: 1500 * time.Millisecond, rounds: 12, losesCalls: true,
 		leave:  func(c *cluster, i int) error { return c.Replicas[i].Pause() },
 		settle: 3 * time.Second,
 		back:   func(c *cluster, i int, _ string) error { return c.Replicas[i].Resume() },
 	}.measure(ctx, b)
-	// Drop the row that demands no errors: a call that the paused owner held may fail with wamp.error.canceled.
-	if len(rows) > 1 {
-		rows = rows[:1]
-	}
-	return rows, err
 }
 
 // heal splits three replicas with AllSides, registers on both sides, and measures from the end of the split until

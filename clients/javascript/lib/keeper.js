@@ -136,7 +136,8 @@ class Keeper {
   /** @param {Notice} notice */
   #noteNotice(notice) {
     const tenure = this.#tenure;
-    if (tenure && (notice.step === 'standby' || tenure.term < (notice.since ?? 0))) this.#giveUpState('another instance may have been active');
+    const isOutdated = tenure && (notice.step === 'standby' || tenure.term < (notice.since ?? 0));
+    if (isOutdated) this.#giveUpState('another instance may have been active');
     else if (tenure && notice.term) tenure.term = notice.term;
     this.#follow(notice);
   }

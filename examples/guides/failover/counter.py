@@ -1,5 +1,6 @@
 """Keeps a count in the memory of the active instance, and passes it on in a file, which stands for your database."""
 
+import asyncio
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -10,11 +11,14 @@ count = 0
 
 
 async def load() -> int:
-    return int(Path("count").read_text()) if Path("count").exists() else 0
+    try:
+        return int(await asyncio.to_thread(Path("count").read_text))
+    except FileNotFoundError:
+        return 0
 
 
 async def save(value: int) -> None:
-    Path("count").write_text(str(value))
+    await asyncio.to_thread(Path("count").write_text, str(value))
 
 
 @service.while_active

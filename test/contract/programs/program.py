@@ -54,10 +54,10 @@ def add_counter(service: Service, file: Path) -> None:
     @service.while_active
     async def state() -> AsyncIterator[None]:
         nonlocal count
-        count = await asyncio.sleep(0.05, int(file.read_text()))
+        count = await asyncio.sleep(0.05, int(await asyncio.to_thread(file.read_text)))
         emit("loaded", term=service.term)
         yield
-        file.write_text(await asyncio.sleep(0.05, str(count)))
+        await asyncio.to_thread(file.write_text, await asyncio.sleep(0.05, str(count)))
 
     async def add(ms: int) -> int:
         nonlocal count

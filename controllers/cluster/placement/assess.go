@@ -79,25 +79,38 @@ func excess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) 
 	return sum
 }
 
-// HasOtherNode reports whether a node other than its own would accept the pod of a router.
-func HasOtherNode(router *corev1.Pod, nodes map[string]*corev1.Node) bool {
+// OtherNode returns a node besides its own that is meant for the pod of a router, or nil. It prefers one that accepts pods now,
+// and usable reports whether it found one. A node that has failed or is cordoned still counts, because that does not make the
+// routers' own node any safer.
+func OtherNode(router *corev1.Pod, nodes map[string]*corev1.Node) (other *corev1.Node, usable bool) {
+	meant := meantFor(router)
 	selected := selectedBy(router)
-	for name, node := range nodes {
-		if name != router.Spec.NodeName && selected(node) && isSchedulable(node) {
-			return true
+	for _, name := range slices.Sorted(maps.Keys(nodes)) {
+		node := nodes[name]
+		switch {
+		case name == router.Spec.NodeName || !meant(node):
+		case selected(node) && isSchedulable(node):
+			return node, true
+		case other == nil:
+			other = node
 		}
 	}
-	return false
+	return other, false
 }
 
-// HaveSingleNode reports whether all routers share a node, and no other node would accept their pods. It reports false if
+// HaveSingleNode reports whether all routers share a node, and no other node is meant for their pods. It reports false if
 // there are no routers, or if nodes is nil because they cannot be read.
 func HaveSingleNode(routers []*corev1.Pod, nodes map[string]*corev1.Node) bool {
-	if len(routers) == 0 || nodes == nil {
+	if len(routers) == 0 || nodes == nil || !ShareNode(routers) {
 		return false
 	}
-	elsewhere := func(pod *corev1.Pod) bool { return pod.Spec.NodeName != routers[0].Spec.NodeName }
-	return !slices.ContainsFunc(routers, elsewhere) && !HasOtherNode(routers[len(routers)-1], nodes)
+	other, _ := OtherNode(routers[len(routers)-1], nodes)
+	return other == nil
+}
+
+// ShareNode reports whether no two of the routers are on different nodes.
+func ShareNode(routers []*corev1.Pod) bool {
+	return !slices.ContainsFunc(routers, func(pod *corev1.Pod) bool { return pod.Spec.NodeName != routers[0].Spec.NodeName })
 }
 
 // topology groups nodes into failure domains. Depending on level, a domain is a single node or a zone.
@@ -158,7 +171,7 @@ func (t topology) crowded(tolerated int, routers []*corev1.Pod) (*Risk, []*corev
 		return nil, nil
 	}
 	// Report no risk if the routers can run in only one zone. The user has then accepted the risk of losing that zone.
-	if t.level == LevelZone && len(t.domains(routers, selectedBy(crowded[len(crowded)-1]))) < 2 {
+	if t.level == LevelZone && len(t.domains(routers, meantFor(crowded[len(crowded)-1]))) < 2 {
 		return nil, nil
 	}
 	for _, pod := range crowded {
@@ -251,12 +264,27 @@ func selectedBy(pod *corev1.Pod) func(*corev1.Node) bool {
 	}
 }
 
-// isSchedulable reports whether a node is ready, and neither cordoned nor being deleted.
-func isSchedulable(node *corev1.Node) bool {
-	ready := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+// meantFor is like selectedBy, but ignores the taints with which Kubernetes marks a node that has failed or is cordoned.
+func meantFor(pod *corev1.Pod) func(*corev1.Node) bool {
+	selected := selectedBy(pod)
+	isCondition := func(taint corev1.Taint) bool { return strings.HasPrefix(taint.Key, "node.kubernetes.io/") }
+	return func(node *corev1.Node) bool {
+		recovered := *node
+		recovered.Spec.Taints = slices.DeleteFunc(slices.Clone(node.Spec.Taints), isCondition)
+		return selected(&recovered)
+	}
+}
+
+// IsReady reports whether a node's condition Ready is True.
+func IsReady(node *corev1.Node) bool {
+	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	})
-	return ready && !node.Spec.Unschedulable && node.DeletionTimestamp == nil
+}
+
+// isSchedulable reports whether a node is ready, and neither cordoned nor being deleted.
+func isSchedulable(node *corev1.Node) bool {
+	return IsReady(node) && !node.Spec.Unschedulable && node.DeletionTimestamp == nil
 }
 
 // spreadsBy reports whether pod has a topology spread constraint or a preferred anti-affinity for the topology key.

@@ -120,7 +120,7 @@ var nodeChanged = predicate.Funcs{
 		after := e.ObjectNew.(*corev1.Node)
 		sameTaints := slices.EqualFunc(before.Spec.Taints, after.Spec.Taints, func(a, b corev1.Taint) bool { return a.ToString() == b.ToString() })
 		sameRoom := maps.EqualFunc(before.Status.Allocatable, after.Status.Allocatable, resource.Quantity.Equal)
-		return isSchedulable(before) != isSchedulable(after) || !sameTaints || !sameRoom || !maps.Equal(before.Labels, after.Labels)
+		return isSchedulable(before) != isSchedulable(after) || IsReady(before) != IsReady(after) || !sameTaints || !sameRoom || !maps.Equal(before.Labels, after.Labels)
 	},
 }
 

@@ -162,3 +162,25 @@ func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureOfTheOtherNodeRemovesNoRisk(t *testing.T) {
+	onA := []*corev1.Pod{{Spec: corev1.PodSpec{NodeName: "a"}}, {Spec: corev1.PodSpec{NodeName: "a"}}}
+	inZoneX := []*corev1.Pod{onA[0], {Spec: corev1.PodSpec{NodeName: "c"}}, {Spec: corev1.PodSpec{NodeName: "d"}}}
+	for taint, isMeant := range map[string]bool{
+		corev1.TaintNodeUnreachable:             true,
+		corev1.TaintNodeUnschedulable:           true,
+		"node-role.kubernetes.io/control-plane": false,
+	} {
+		two := nodesOf("a b")
+		zones := nodesOf("a/x b/y c/x d/x")
+		for _, node := range []*corev1.Node{two["b"], zones["b"]} {
+			node.Spec.Taints = []corev1.Taint{{Key: taint, Effect: corev1.TaintEffectNoSchedule}}
+		}
+		if got := HaveSingleNode(onA, two); got == isMeant {
+			t.Errorf("HaveSingleNode = %t while the other node has the taint %s", got, taint)
+		}
+		if risk := Assess(3, inZoneX, zones); (risk != nil) != isMeant {
+			t.Errorf("the risk is %v while the other zone has the taint %s", risk, taint)
+		}
+	}
+}

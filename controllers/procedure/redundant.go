@@ -5,7 +5,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
-	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // Reasons of the Redundant condition if all standbys share a node or a router with the active callee. The condition is still
@@ -31,12 +30,13 @@ func redundant(o observation) conditions.State {
 		return conditions.True(ReasonSingleCallee,
 			"invoke: single allows one callee and no standby: declare invoke: first for a hot standby.")
 	}
-	wanted := view.WantedCallees(&o.procedure.Spec)
+	health := o.health()
+	wanted := health.Wanted
 	registered := len(o.live.Callees)
-	roster := o.calleesByHealth()
+	roster := health.Callees
 	usable := roster.Complete
 	switch {
-	case len(usable) >= wanted:
+	case !health.LacksStandby:
 		return placement(o, usable)
 	case o.live.Unreachable() > 0:
 		return conditions.False(ReasonStandbyMissing, fmt.Sprintf(

@@ -90,18 +90,10 @@ func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.T
 	return out, statusEvents(o, &common)
 }
 
-// serviceAvailable returns the Available condition of a WampService that has usable instances. It is True if all the
-// service's procedures are served.
-func serviceAvailable(o observation) conditions.State {
+// proceduresMissing returns the Available condition of a WampService whose instances do not serve all its procedures.
+func proceduresMissing(o observation) conditions.State {
 	service := o.service
-	hasActive := service.Invoke.HasActiveCallee()
-	switch {
-	case hasActive && service.Active() == nil:
-		return conditions.False(ReasonNoActiveInstance,
-			"Instances are registered, but none is active: if this persists, check that a majority of the routers is connected.")
-	case service.MissingCount == 0:
-		return conditions.True(ReasonCalleeRegistered, "An instance has registered the procedures.")
-	}
+	hasActive := service.Active() != nil
 	named := service.Missing[:min(len(service.Missing), maxListedProcedures)]
 	missing := strings.Join(named, ", ")
 	if more := service.MissingCount - len(named); more > 0 {

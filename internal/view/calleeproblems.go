@@ -11,7 +11,7 @@ import (
 // EvaluateProcedure returns the problems with the callees of a declared procedure that belongs to no service.
 func EvaluateProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
 	subject := Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}
-	found := calleeProblems(subject, spec, GroupCalleesByHealth(state.Callees))
+	found := calleeProblems(subject, spec, JudgeProcedure(spec, state.Invoke, state.Callees))
 	if len(state.Callees) > 0 && state.Invoke != spec.Invoke {
 		found = append(found, Problem{
 			Reason: PolicyDiffers, Subject: subject, Summary: "declared with policy " + string(spec.Invoke),
@@ -26,13 +26,14 @@ func EvaluateProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterP
 func EvaluateService(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) []Problem {
 	subject := Subject{Realm: service.Spec.Realm, Service: service.ID()}
 	spec := service.Spec.ProcedureSpec()
-	if spec.Invoke.HasActiveCallee() && len(state.Instances) > 0 && state.Active == 0 && len(state.Limitations) > 0 {
+	health := JudgeService(&spec, state)
+	if health.Unavailable == NoActiveInstance {
 		return []Problem{{
 			Reason: NoUsableCallee, Subject: subject, Summary: "no usable callee",
-			Text: "No instance is active. " + strings.Join(state.Limitations, " "),
+			Text: strings.Join(append([]string{"No instance is active."}, state.Limitations...), " "),
 		}}
 	}
-	found := calleeProblems(subject, &spec, GroupInstancesByHealth(state.Instances))
+	found := calleeProblems(subject, &spec, health)
 	if state.MissingCount > 0 && len(state.Instances) > 0 {
 		found = append(found, Problem{
 			Reason: ProceduresMissing, Subject: subject, Summary: "procedures are not served",
@@ -48,24 +49,16 @@ func EvaluateService(service *v1alpha1.WampService, state *v1alpha1.RouterServic
 	return found
 }
 
-// ScaledToZero is the condition reason for a WampProcedure or WampService that has no callee and needs none.
-const ScaledToZero = "ScaledToZero"
-
-// NeedsNoCallee reports whether a procedure is healthy without callees, because an autoscaler starts them. Status conditions
-// and problems both use this rule. It is false with spec.http, where the routers themselves are the callees.
-func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
-	return spec.ScalesToZero && spec.HTTP == nil
-}
-
 // calleeProblems returns a problem if a procedure's callees, or a service's instances, are missing, failing or too few.
-func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *CalleesByHealth) []Problem {
-	wanted := WantedCallees(spec)
-	if roster.Len() == 0 {
-		// Some manifests of autoscaled callees omit scalesToZero. They set "standbys: 0", and let calls wait for a callee
-		// with spec.hold. Having no callee must not be reported as a problem for them; see MissingCallee.
-		if NeedsNoCallee(spec) || hasHoldAndZeroStandbys(spec) {
-			return nil
-		}
+func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, health Health) []Problem {
+	wanted := health.Wanted
+	roster := health.Callees
+	// Some manifests of autoscaled callees omit scalesToZero. They set "standbys: 0", and let calls wait for a callee
+	// with spec.hold. Having no callee must not be reported as a problem for them; see MissingCallee.
+	if health.Unavailable == ScaledToZero || health.Unavailable == NoCallee && hasHoldAndZeroStandbys(spec) {
+		return nil
+	}
+	if health.Unavailable == NoCallee {
 		return []Problem{{Reason: NoCallee, Subject: subject, Summary: "no callee", Text: "No callee is registered. Start one, or find out why it does not register."}}
 	}
 	why := ""
@@ -92,7 +85,7 @@ func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *C
 		if len(spec.OutlierDetection.CountedErrors()) > 0 && 2*len(roster.Ejected) > roster.Len() {
 			problem.Text += " Ejections for listed errors are ignored while more than half of the callees are ejected."
 		}
-	case fit < wanted && spec.Invoke != v1alpha1.InvokeSingle && spec.HTTP == nil:
+	case health.LacksStandby && spec.HTTP == nil:
 		problem.Reason = StandbyMissing
 		problem.Summary = "too few standbys"
 		if fit <= 1 {

@@ -55,10 +55,11 @@ func TestOfService(t *testing.T) {
 		state v1alpha1.RouterServiceState
 		want  []Reason
 	}{
-		"two complete instances":                {v1alpha1.RouterServiceState{Instances: instances{{}, {}}}, nil},
+		"two complete instances":                {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1}, nil},
 		"no instance":                           {v1alpha1.RouterServiceState{MissingCount: 1}, []Reason{NoCallee}},
-		"the standby lacks a procedure":         {v1alpha1.RouterServiceState{Instances: instances{{}, {Lacks: 1}}}, []Reason{StandbyMissing}},
-		"the active instance lacks a procedure": {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, MissingCount: 1}, []Reason{ProceduresMissing}},
+		"the standby lacks a procedure":         {v1alpha1.RouterServiceState{Instances: instances{{}, {Lacks: 1}}, Active: 1}, []Reason{StandbyMissing}},
+		"the active instance lacks a procedure": {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, MissingCount: 1}, []Reason{ProceduresMissing}},
+		"no instance is active":                 {v1alpha1.RouterServiceState{Instances: instances{{}, {}}}, []Reason{NoUsableCallee}},
 		"with a limitation":                     {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Limited."}}, []Reason{GuaranteeLimited}},
 	} {
 		if got := reasons(EvaluateService(service, &c.state)); !slices.Equal(got, c.want) {

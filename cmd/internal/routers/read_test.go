@@ -24,10 +24,10 @@ func TestCommandWaitsOnceForAFrozenRouter(t *testing.T) {
 			var c Cluster
 			all.ReadCluster(t.Context(), &c, Everything)
 			_, trouble := all.Histories(t.Context())
-			if took := time.Since(began); took != requestTimeout {
-				t.Errorf("the requests took %v, want %v", took, requestTimeout)
+			if took := time.Since(began); took != firstAnswerTimeout {
+				t.Errorf("the requests took %v, want %v", took, firstAnswerTimeout)
 			}
-			if want := errRequestTimeout.Error(); c.Errors["router-0"] != want || trouble["router-0"] != want {
+			if want := "no answer within 2s"; c.Errors["router-0"] != want || trouble["router-0"] != want {
 				t.Errorf("errors = %q and %q, want %q", c.Errors, trouble, want)
 			}
 			time.Sleep(requestTimeout)

@@ -1,7 +1,10 @@
+//go:build unix
+
 package standalone
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
@@ -63,5 +66,15 @@ func TestSurvivorServesAloneByTheManual(t *testing.T) {
 	c.offerShop(2)
 	if output, status := c.runWamp("status", "--check", "--admin", survivor.Admin); status != 0 {
 		t.Errorf("status --check fails after the recovery:\n%s", output)
+	}
+}
+
+func TestStatusNamesAFrozenRouter(t *testing.T) {
+	c := newSizedCluster(newFixture(t), "router-", 3)
+	c.startNext(3)
+	must.Succeed(t, c.running[1].Signal(syscall.SIGSTOP))
+	output, passes := c.check()
+	if want := "router-1 did not respond: no answer within 2s"; passes || !strings.Contains(output, want) {
+		t.Errorf("status --check printed\n%s\nwant it to fail with %q", output, want)
 	}
 }

@@ -56,7 +56,7 @@ func (c *EndedCall) fillInCallee(answers map[string]*Deliveries) {
 // markUnknownTimes stores the call's duration in TookSeconds if it cannot be split into waiting and running time. That is so
 // if the call may have run, but no callee's router has recorded it.
 func (c *EndedCall) markUnknownTimes(cause Cause) {
-	mayHaveRun := cause == CauseLost || cause == CauseGivenUp || cause == CauseTimedOut && !c.TimedOutWaiting
+	mayHaveRun := (cause == CauseLost || cause == CauseGivenUp || cause == CauseTimedOut) && !c.EndedWaiting
 	if mayHaveRun && c.CalleeRouter == "" && c.RanSeconds == 0 {
 		c.TookSeconds = c.WaitedSeconds
 		c.WaitedSeconds = 0

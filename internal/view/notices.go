@@ -111,6 +111,9 @@ func (g *CallGroup) Hint() string {
 		return "The router said: " + g.Detail + ". " + concurrencyAdvice
 	case g.Detail != "":
 		return "The router said: " + g.Detail + "."
+	case len(g.Latest) > 0 && g.Latest[0].TookSeconds > 0:
+		took := time.Duration(g.Latest[0].TookSeconds * float64(time.Second)).Round(time.Millisecond)
+		return fmt.Sprintf("The latest call took %v, and no router knows whether it reached a callee.", took)
 	}
 	return ""
 }

@@ -101,7 +101,7 @@ func TestKilledRouterLeavesAnIncident(t *testing.T) {
 	b.saveScreenshots("killed-recovered")
 
 	b.show("#/calls")
-	b.await(time.Now(), "a duration that is not shown as waiting", `/^6\|[^|]*\|\?\|≤ \d/.test(`+callRow("com.orders.export")+")")
+	b.await(time.Now(), "a duration that is not shown as waiting", `/^6\|[^|]*\|\?\|\?/.test(`+callRow("com.orders.export")+") && "+text(".hint", "The latest call took"))
 	b.saveScreenshots("killed-calls")
 }
 

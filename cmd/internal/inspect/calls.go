@@ -39,7 +39,7 @@ others. If calls may be missing, as after the loss of a router, a note says how 
   CAUSE     RuntimeError, TimedOut, GivenUp (by the caller, after 2 s or more), Lost, NoCallee,
             Refused, Denied, PermissionRemoved or UnknownURI. An ApplicationError is an answer of the
             callee, and no failure. Slow is a result after latencyTarget, or after 1 s without one
-  WAITED    the time until a callee had the call; RAN is the time at the callee. WAITED is ? if
+  WAITED    the time until a callee had the call; RAN is the time at the callee. Both are ? if
             only the sum is known, as when the callee's router was lost with the call
   TRACE     the trace id, if the call had a trace context`
 	cmd.Flags().BoolVar(&c.failed, "failed", false, "list recent calls that ended with an error")

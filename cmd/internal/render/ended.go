@@ -89,7 +89,7 @@ func (e *EndedCalls) emptyText() string {
 // callTimes returns the cells WAITED and RAN of a call.
 func callTimes(call *view.EndedCall) (waited, ran string) {
 	if call.TookSeconds > 0 {
-		return "?", "<=" + millis(new(1000*call.TookSeconds))
+		return "?", "?"
 	}
 	if call.RanSeconds > 0 {
 		ran = millis(new(1000 * call.RanSeconds))

@@ -17,7 +17,7 @@ func TestEndedCallsClaimOnlyWhatIsKnown(t *testing.T) {
 	}{
 		{view.EndedCalls{Since: now.Add(-2 * time.Hour)}, "No such calls in the last hour."},
 		{view.EndedCalls{Since: now.Add(-40 * time.Second)}, "No such calls in the last 40s. Earlier calls may be missing."},
-		{view.EndedCalls{Since: now.Add(-40 * time.Second), Groups: lost}, "? <=250ms - Calls that ended more than 40s ago may be missing."},
+		{view.EndedCalls{Since: now.Add(-40 * time.Second), Groups: lost}, "? ? - : The latest call took 250ms, and no router knows whether it reached a callee. Calls that ended more than 40s ago may be missing."},
 	} {
 		var out strings.Builder
 		if err := NewEndedCalls(&c.ended, true, false, 0, nil, now).Write(&out); err != nil {

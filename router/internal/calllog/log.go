@@ -74,8 +74,8 @@ type Call struct {
 	// Took is the time from the CALL to the call's end. Ran is the part of that time spent at a callee, if it is known.
 	Took, Ran time.Duration
 	TraceID   string
-	// TimedOutWaiting is true if the call timed out while it was waiting for a callee.
-	TimedOutWaiting bool
+	// EndedWaiting is true if the call timed out or was given up before any callee had seen it.
+	EndedWaiting bool
 	// AddresseeWithdrawn is true if the call was addressed to a specific callee that is drained or has left. That says
 	// nothing about the health of the other callees, so the call is listed, but is not reported as a problem.
 	AddresseeWithdrawn bool
@@ -152,7 +152,7 @@ type sample struct {
 	// instance and calleeRouter are empty until Log.NoteCallees has found the call's Delivery.
 	instance, calleeRouter string
 
-	timedOutWaiting bool
+	endedWaiting bool
 }
 
 // newest returns a recent call of the group: the latest if n is 0, the one before it if n is 1, and so on.
@@ -176,7 +176,7 @@ func (l *Log) Add(c *Call) {
 	g.authenticatorTimedOut = c.AuthenticatorTimedOut
 	last := g.newest(0)
 	*last = sample{at: now, caller: truncatedCopy(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
-	last.timedOutWaiting = c.TimedOutWaiting
+	last.endedWaiting = c.EndedWaiting
 	logged := g.kind.Cause.IsFailedCall() && set.allowLogLine(g, now)
 	count := g.count
 	set.mu.Unlock()
@@ -335,7 +335,7 @@ func (l *Log) describe(s *sample) view.EndedCall {
 	return view.EndedCall{
 		At: s.at, Caller: s.caller, Session: s.ref.Session, Router: l.router,
 		WaitedSeconds: max(0, s.took-s.ran).Seconds(), RanSeconds: s.ran.Seconds(), TraceID: s.traceID,
-		TimedOutWaiting: s.timedOutWaiting, Instance: s.instance, CalleeRouter: s.calleeRouter, LookupIDs: l.lookupIDs(s),
+		EndedWaiting: s.endedWaiting, Instance: s.instance, CalleeRouter: s.calleeRouter, LookupIDs: l.lookupIDs(s),
 	}
 }
 

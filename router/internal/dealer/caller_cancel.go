@@ -26,6 +26,7 @@ func (cl *callerSide) Cancel(m *wamp.Message) {
 		return // an earlier CANCEL has interrupted the callee, which will answer
 	}
 	cl.dealer.counts.canceled.Add(1)
+	c.withdraw()
 	i := calls.Interruption{Caller: c, Mode: mode, Reason: wamp.ErrCanceled}
 	if mode == calls.Kill {
 		if c.interrupt(cl.dealer.realm, &i) {

@@ -52,7 +52,7 @@ func (c *call) record(outcome Outcome, errorURI string, took, served time.Durati
 	}
 	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.clusterCallID.Load(), Took: took, Ran: served}
 	ended.Ref.Number = uint64(c.request)
-	ended.TimedOutWaiting = c.extras != nil && c.extras.timedOutWaiting.Load()
+	ended.EndedWaiting = c.withdrawn.Load()
 	ended.AddresseeWithdrawn = c.extras != nil && c.extras.targetCalleeWithdrawn.Load()
 	if c.extras != nil && c.extras.traceID != [16]byte{} {
 		ended.TraceID = hex.EncodeToString(c.extras.traceID[:])

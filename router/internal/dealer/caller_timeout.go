@@ -49,8 +49,6 @@ type callExtras struct {
 	targetCallee wamp.ID
 	// targetCalleeWithdrawn is true if the call is refused because the callee that it names is drained, is leaving or has left.
 	targetCalleeWithdrawn atomic.Bool
-	// timedOutWaiting is true if the call timed out while it was still queued.
-	timedOutWaiting atomic.Bool
 	// resent is set once the call was lost with a callee and is sent again.
 	resent atomic.Bool
 	// calleeEnforces is true if the callee enforces the timeout itself, until the timeout is extended by timeoutGrace.
@@ -110,14 +108,13 @@ func (c *call) expire() {
 	if !c.Open() || c.extendForCallee() {
 		return
 	}
-	withdrawn := c.client.dealer.realm.Withdraw(c.clusterCallID.Load())
+	withdrawn := c.withdraw()
 	// explainTimeout locks the callee's mutex, so it must run before the call's mutex is locked.
 	explanation := c.explainTimeout(withdrawn)
 	c.extras.mu.Lock()
 	ended := c.end()
 	if ended {
 		c.extras.stop()
-		c.extras.timedOutWaiting.Store(withdrawn)
 		text := fmt.Sprintf("no result within %v", c.extras.timeout)
 		if c.extras.timeoutIsDeclared {
 			text += ", the declared timeout of the procedure"

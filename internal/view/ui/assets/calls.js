@@ -116,7 +116,7 @@ const waited = (call) => (call.tookSeconds ? "?" : duration(1000 * call.waitedSe
 
 /** @param {EndedCall} call */
 function ran({ tookSeconds, ranSeconds }) {
-  if (tookSeconds) return `≤ ${duration(1000 * tookSeconds)}`;
+  if (tookSeconds) return "?";
   return ranSeconds ? duration(1000 * ranSeconds) : "";
 }
 

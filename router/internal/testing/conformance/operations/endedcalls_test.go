@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // expectFailedCalls checks the latest call of the only group of failed calls.
@@ -93,4 +95,24 @@ func TestListOfFailedCallsIsNotCompleteAfterItHasDroppedSome(t *testing.T) {
 			s.t.Errorf("the slow calls are complete since %v, want since the router's start", slowSince)
 		}
 	})
+}
+
+func TestCallThatIsGivenUpWithoutACalleeHasNotRun(t *testing.T) {
+	for name, giveUp := range map[string]func(*wamptest.Client, wamp.ID){
+		"killnowait": func(c *wamptest.Client, call wamp.ID) { c.Cancel(call, nil) },
+		"kill":       func(c *wamptest.Client, call wamp.ID) { c.Cancel(call, map[string]any{"mode": "kill"}) },
+		"skip":       func(c *wamptest.Client, call wamp.ID) { c.Cancel(call, map[string]any{"mode": "skip"}) },
+		"GOODBYE":    func(c *wamptest.Client, _ wamp.ID) { stop(c) },
+		"a crash":    func(c *wamptest.Client, _ wamp.ID) { c.Kill() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
+				call, _ := s.caller.StartOptions("orders.get", nil, nil)
+				time.Sleep(3 * time.Second)
+				giveUp(s.caller, call)
+				time.Sleep(time.Second)
+				s.expectFailedCalls(`1 GivenUp at "": waited 3, ran 0, took 0`)
+			})
+		})
+	}
 }

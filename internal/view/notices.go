@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/phrase"
@@ -72,7 +73,7 @@ func (g *CallGroup) notice() Problem {
 		return p
 	}
 	p.Summary = g.URI + " " + g.Cause.phrase()
-	p.Text = phrase.Count(g.Count, "call")
+	p.Text = phrase.Count(g.Count, CallNoun(g.Retried))
 	if g.Error != "" {
 		p.Text += " got " + g.Error
 	}
@@ -94,7 +95,7 @@ func (c Cause) phrase() string {
 		return "answers with an error"
 	case CauseTimedOut, CauseGivenUp:
 		return "does not answer"
-	case CauseRefused, CauseNoCallee:
+	case CauseRefused, CauseNoCallee, CauseNoMajority:
 		return "is refused"
 	}
 	return "fails"
@@ -102,7 +103,18 @@ func (c Cause) phrase() string {
 
 // Hint returns advice on why the group's calls failed, such as a similar registered URI or the missing permission, or "".
 func (g *CallGroup) Hint() string {
+	if g.Retried {
+		return strings.TrimSpace(g.advice() + " Callers retry, so the count is of attempts.")
+	}
+	return g.advice()
+}
+
+func (g *CallGroup) advice() string {
 	switch {
+	case g.Cause == CauseNoMajority:
+		return "The caller's router reached no majority of the routers."
+	case g.SilentInstance != "":
+		return wentSilent(g.SilentInstance)
 	case g.SimilarURI != "":
 		return "The nearest registered URI is " + g.SimilarURI + "."
 	case g.Permission != "":

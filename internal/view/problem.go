@@ -123,7 +123,7 @@ type Problem struct {
 	// Summary states the problem in a few words, without the subject: "no standby".
 	Summary string `json:"summary"`
 	// Cause adds a detail that depends on Reason: the limit for RouterFull, the role and URI for CallsDenied, the names of
-	// frozen callees or of a failing authenticator, or the error URI of rejected calls.
+	// frozen or silent callees or of a failing authenticator, or the error URI of rejected calls.
 	Cause string `json:"cause,omitempty"`
 	// Text explains the problem and its remedy in full sentences.
 	Text string `json:"text"`

@@ -46,6 +46,17 @@ func FrozenCalleesProblem(subject Subject, router string, callees []FrozenCallee
 	return p
 }
 
+// WithSilentInstance returns the problem NoCallee for a procedure or service whose last instance went silent.
+func (p Problem) WithSilentInstance(instance string) Problem {
+	p.Cause = instance
+	p.Text = wentSilent(instance) + " Its process is stopped or cut off, or a handler blocks its event loop. Restart it."
+	return p
+}
+
+func wentSilent(instance string) string {
+	return "The last instance, " + strconv.Quote(instance) + ", went silent, and its router disconnected it."
+}
+
 // RefusedCallee is a callee whose REGISTER a router has refused.
 type RefusedCallee struct {
 	// Name is the callee's instance name, or else its authid.

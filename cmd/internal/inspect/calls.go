@@ -37,8 +37,9 @@ lines with one cause and declaration, the others come last. A stopping router pa
 others. If calls may be missing, as after the loss of a router, a note says how far back the list goes.
 
   CAUSE     RuntimeError, TimedOut, GivenUp (by the caller, after 2 s or more), Lost, NoCallee,
-            Refused, Denied, PermissionRemoved or UnknownURI. An ApplicationError is an answer of the
-            callee, and no failure. Slow is a result after latencyTarget, or after 1 s without one
+            NoMajority, Refused, Denied, PermissionRemoved or UnknownURI. An ApplicationError is an
+            answer of the callee, and no failure. Slow is a result after latencyTarget, or after 1 s
+            without one
   WAITED    the time until a callee had the call; RAN is the time at the callee. Both are ? if
             only the sum is known, as when the callee's router was lost with the call
   TRACE     the trace id, if the call had a trace context`

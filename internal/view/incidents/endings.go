@@ -36,6 +36,7 @@ func applyExitKinds(events []*Event) []*Event {
 		case e.Kind == OutageBegan || e.Cause == v1alpha1.CauseCalleeLeft:
 			if departure := causingDeparture(e, left[e.Subject]); departure != nil {
 				e.ExitKind = departure.ExitKind
+				e.lastInstance = departure.Instance
 			}
 		case e.Cause == v1alpha1.CauseNotReturned:
 			departure := causingDeparture(e, left[e.Subject])

@@ -64,8 +64,8 @@ const CallsRejected = string(view.CallsFail) + " rejected"
 // MaxDelayReportInterval is the longest interval between two reports of a handover that is still delayed.
 const MaxDelayReportInterval = 75 * time.Second
 
-// ExitKind is the way an instance ended: a clean stop or a crash. It is empty if the cause is unknown, or if the router
-// ended the session.
+// ExitKind is the way an instance ended: a clean stop, a crash or silence. It is empty if the cause is unknown, or if the
+// router ended the session for another reason.
 type ExitKind string
 
 // The ways in which an instance can end its session.
@@ -74,7 +74,12 @@ const (
 	Stopped ExitKind = "stopped"
 	// Crashed means that the instance's connection ended without GOODBYE.
 	Crashed ExitKind = "crashed"
+	// Silent means that the instance no longer answered, and its router dropped the connection.
+	Silent ExitKind = "silent"
 )
+
+// IsFailure reports whether the instance ended against its will.
+func (k ExitKind) IsFailure() bool { return k == Crashed || k == Silent }
 
 // Change is one thing that has happened to a router, to a service, or to a declared procedure outside of services.
 type Change struct {
@@ -104,6 +109,8 @@ type Change struct {
 
 	// afterRouterStop is true if From did not reconnect after its router had begun to stop. Merge sets it.
 	afterRouterStop bool
+	// lastInstance names the instance to which ExitKind applies. Merge sets it.
+	lastInstance string
 }
 
 func (c *Change) isAboutRouter() bool {
@@ -130,6 +137,8 @@ type CallStats struct {
 	Failed uint64 `json:"failed"`
 	// TimedOut is the part of Failed that timed out, or that callers gave up.
 	TimedOut uint64 `json:"timedOut,omitempty"`
+	// Retried is true if Calls and Failed include refusals that callers retry, so that they count attempts.
+	Retried bool `json:"retried,omitempty"`
 	// WaitedSeconds is an upper bound of the longest time that a call waited for a callee. It does not cover TimedOut.
 	WaitedSeconds float64 `json:"waitedSeconds"`
 }
@@ -139,6 +148,7 @@ func (s *CallStats) Add(other CallStats) {
 	s.Calls += other.Calls
 	s.Failed += other.Failed
 	s.TimedOut += other.TimedOut
+	s.Retried = s.Retried || other.Retried
 	s.WaitedSeconds = max(s.WaitedSeconds, other.WaitedSeconds)
 }
 

@@ -69,7 +69,7 @@ func (i *Incident) LocalSummary() string {
 	if i.Callers.Failed == 0 {
 		return strings.Join(i.changes, "; ")
 	}
-	return strings.Join(i.changes, "; ") + "; " + failedCalls(i.Callers.Failed) + " at this router"
+	return strings.Join(i.changes, "; ") + "; " + failedCalls(i.Callers) + " at this router"
 }
 
 // Event is a change in the cluster, such as a failover, together with the names of the routers that recorded it.
@@ -480,7 +480,7 @@ func (c *Change) isFailure() bool {
 		reason := view.Reason(c.ID)
 		return reason != view.ProceduresMissing && reason != view.CallsSlow
 	case c.ExitKind != "":
-		return c.ExitKind == Crashed
+		return c.ExitKind.IsFailure()
 	}
 	switch c.Cause {
 	case v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,

@@ -46,6 +46,8 @@ func (c *Change) causeText() string {
 		return "the instance stopped"
 	case Crashed:
 		return "the instance crashed or lost its connection"
+	case Silent:
+		return causes[v1alpha1.CauseUnreachable]
 	}
 	if c.afterRouterStop {
 		return causes[v1alpha1.CauseDrain] + ", and " + causes[c.Cause]
@@ -88,6 +90,9 @@ func (c *Change) statement() string {
 	case LeaseAwaited:
 		return leaseWaitText(name)
 	case InstanceLeft:
+		if c.ExitKind == Silent {
+			return fmt.Sprintf("%s went silent, and %s disconnected it from %s", c.Instance, c.Router, name)
+		}
 		if c.ExitKind == Crashed {
 			return fmt.Sprintf("%s left %s at %s without GOODBYE", c.Instance, name, c.Router)
 		}
@@ -295,16 +300,25 @@ func outagePhrase(events []*Event) summaryPhrase {
 	case !began.IsZero() && outages[len(outages)-1].ExitKind == Stopped:
 		return summaryPhrase{text: "stopped all instances"}
 	case !began.IsZero():
-		return summaryPhrase{text: "lost all instances", mentionsFailure: true}
+		return summaryPhrase{text: "lost all instances" + silenceRemark(outages), mentionsFailure: true}
 	}
 	text := "had no instance for " + duration(total)
 	if len(outages) > 1 {
 		text = fmt.Sprintf("had no instance %d times, for %s in all", len(outages), duration(total))
 	}
+	text += silenceRemark(outages)
 	if move := activeChangePhrase(events[slices.Index(events, outages[len(outages)-1]):], true); move.text != "" {
 		text += ", then " + move.text
 	}
 	return summaryPhrase{text: text, mentionsFailure: slices.ContainsFunc(outages, (*Event).isFailure)}
+}
+
+// silenceRemark returns a remark such as " (a went silent)" if that began the last of the outages, and otherwise "".
+func silenceRemark(outages []*Event) string {
+	if last := outages[len(outages)-1]; last.ExitKind == Silent {
+		return " (" + last.lastInstance + " went silent)"
+	}
+	return ""
 }
 
 // activeChangePhrase returns a phrase such as "moved from a to b" for the changes of the active instance. It appends the last
@@ -348,7 +362,7 @@ func instancePhrase(events []*Event) summaryPhrase {
 	var found namesByPhrase
 	namesCrash := false
 	for _, name := range names {
-		namesCrash = namesCrash || balance[name] <= 0 && endings[name] == Crashed
+		namesCrash = namesCrash || balance[name] <= 0 && endings[name].IsFailure()
 		switch {
 		case balance[name] < 0 && endings[name] == Stopped:
 			found.add(name, "retired")
@@ -447,18 +461,18 @@ func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed
 	if g.callers.Failed == 0 && slices.ContainsFunc(g.events, isRejection) {
 		return remarks, ""
 	}
-	failed = failedCalls(g.callers.Failed)
+	failed = failedCalls(g.callers)
 	if len(uncounted) > 0 {
 		failed += ", not counting callers at " + enumerate(uncounted)
 	}
 	return remarks, failed
 }
 
-func failedCalls(n uint64) string {
-	if n == 0 {
+func failedCalls(stats CallStats) string {
+	if stats.Failed == 0 {
 		return "no call failed"
 	}
-	return phrase.Count(n, "call") + " failed"
+	return phrase.Count(stats.Failed, view.CallNoun(stats.Retried)) + " failed"
 }
 
 func ofKind(events []*Event, kind Kind) []*Event {

@@ -228,7 +228,7 @@ interface Incident {
   title: string;
   clauses: string[];
   subjects?: Subject[];
-  callers: { calls: number; failed: number; waitedSeconds: number };
+  callers: { calls: number; failed: number; retried?: boolean; waitedSeconds: number };
   uncounted?: string[];
   events: (Subject & { at: string; kind: string; text: string; id?: string; isolated?: boolean })[];
   omitted?: number;

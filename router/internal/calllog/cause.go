@@ -16,6 +16,7 @@ const (
 	GivenUp
 	Lost
 	NoCallee
+	NoMajority
 	Refused
 	PermissionRemoved
 	Denied
@@ -34,6 +35,7 @@ var causeNames = [causes]view.Cause{
 	GivenUp:           view.CauseGivenUp,
 	Lost:              view.CauseLost,
 	NoCallee:          view.CauseNoCallee,
+	NoMajority:        view.CauseNoMajority,
 	Refused:           view.CauseRefused,
 	PermissionRemoved: view.CausePermissionRemoved,
 	Denied:            view.CauseDenied,

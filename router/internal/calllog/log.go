@@ -76,6 +76,8 @@ type Call struct {
 	TraceID   string
 	// EndedWaiting is true if the call timed out or was given up before any callee had seen it.
 	EndedWaiting bool
+	// Retried is true if the call was refused, and its caller retries such calls.
+	Retried bool
 	// AddresseeWithdrawn is true if the call was addressed to a specific callee that is drained or has left. That says
 	// nothing about the health of the other callees, so the call is listed, but is not reported as a problem.
 	AddresseeWithdrawn bool
@@ -137,6 +139,8 @@ type group struct {
 	attributes permissions.Attributes
 	// authenticatorTimedOut is Call.AuthenticatorTimedOut of the newest call.
 	authenticatorTimedOut bool
+	// retried is true if Call.Retried was true for any call.
+	retried bool
 	// latest is a ring buffer. The newest call is at (count-1) modulo its length.
 	latest   [view.CallsPerGroup]sample
 	loggedAt time.Time
@@ -174,6 +178,7 @@ func (l *Log) Add(c *Call) {
 	g.authID = truncatedCopy(g.authID, c.AuthID)
 	g.attributes = c.Attributes
 	g.authenticatorTimedOut = c.AuthenticatorTimedOut
+	g.retried = g.retried || c.Retried
 	last := g.newest(0)
 	*last = sample{at: now, caller: truncatedCopy(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
 	last.endedWaiting = c.EndedWaiting
@@ -320,6 +325,7 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 		}
 		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail, AuthID: g.authID, Attributes: g.attributes}
 		listed.AuthenticatorTimedOut = g.authenticatorTimedOut
+		listed.Retried = g.retried
 		if declared := g.scope.key.declared; declared != (Pattern{}) {
 			listed.Declaration = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
 		}

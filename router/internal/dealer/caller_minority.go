@@ -9,6 +9,7 @@ import (
 // RefusedInMinority records that the call was refused because this router cannot reach a majority of the routers. It
 // implements calls.Caller.
 func (c *call) RefusedInMinority() {
+	c.unsent.Store(unsentInMinority)
 	c.client.dealer.refusedInMinority.Store(c.client.session.ID, nil)
 	c.client.session.RefusedInMinority.Store(true)
 }

@@ -49,7 +49,7 @@ func (c *call) retryInOutage() bool {
 	if s == nil {
 		return false
 	}
-	if s.outageSince.IsZero() || !c.deliverable() || !c.callerRetries(s) || c.retryTimeLeft(s) <= outagePause {
+	if s.outageSince.IsZero() || !c.deliverable() || !c.callerRetries() || c.retryTimeLeft(s) <= outagePause {
 		c.storeCopy(s) // no retry: keep the call's stored copy, which is freed when the call ends
 		return false
 	}
@@ -60,13 +60,7 @@ func (c *call) retryInOutage() bool {
 // callerRetries reports whether the caller's client library would retry the call if a router refused it. This project's
 // client libraries announce that feature, and set a transaction hash on each call that they would retry. The Go client
 // marks its other calls with a hash by the option no_retry.
-func (c *call) callerRetries(s *callCopy) bool {
-	if c.extras != nil && c.extras.noRetry {
-		return false
-	}
-	_, hasHash := s.call.Details.Get(transactionHash)
-	return hasHash && c.client.session.RepeatsCalls()
-}
+func (c *call) callerRetries() bool { return c.asksForRetry && c.client.session.RepeatsCalls() }
 
 // retryTimeLeft returns how much longer the call is retried while the HTTP service that serves it is down.
 func (c *call) retryTimeLeft(s *callCopy) time.Duration {

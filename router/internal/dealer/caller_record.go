@@ -52,7 +52,9 @@ func (c *call) record(outcome Outcome, errorURI string, took, served time.Durati
 	}
 	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.clusterCallID.Load(), Took: took, Ran: served}
 	ended.Ref.Number = uint64(c.request)
-	ended.EndedWaiting = c.withdrawn.Load()
+	ended.EndedWaiting = c.unsent.Load() == unsentWithdrawn
+	unserved := cause == calllog.NoCallee || cause == calllog.NoMajority
+	ended.Retried = unserved && c.callerRetries()
 	ended.AddresseeWithdrawn = c.extras != nil && c.extras.targetCalleeWithdrawn.Load()
 	if c.extras != nil && c.extras.traceID != [16]byte{} {
 		ended.TraceID = hex.EncodeToString(c.extras.traceID[:])
@@ -82,6 +84,9 @@ func (c *call) causeOf(outcome Outcome, errorURI string, took time.Duration) (ca
 	case Refused:
 		return calllog.Refused, true
 	case Unavailable:
+		if c.unsent.Load() == unsentInMinority {
+			return calllog.NoMajority, true
+		}
 		return calllog.NoCallee, true
 	case NoCallee:
 		if c.expectsCallee() {
@@ -174,6 +179,9 @@ func (cl *callerSide) addToCallLog(ended *calllog.Call, figures *Figures) {
 	if figures != nil {
 		if !ended.AddresseeWithdrawn {
 			figures.countCause(ended.Cause)
+		}
+		if ended.Retried {
+			figures.retried.Add(1)
 		}
 		ended.Declared = &calllog.Pattern{Match: figures.Match, URI: figures.URI}
 	}

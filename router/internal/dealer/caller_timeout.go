@@ -28,8 +28,6 @@ type callExtras struct {
 	timeoutIsDeclared bool             // the timeout comes from the declaration, not from CALL.Options
 	// hasOwnTimeout is true if CALL.Options has a timeout, even if the declared one is shorter.
 	hasOwnTimeout bool
-	// noRetry is true if the caller has stated that it would not retry a refusal of this call.
-	noRetry bool
 
 	timer   *time.Timer
 	started backlog.Moment // when the timeout began

@@ -50,7 +50,7 @@ func (f *Figures) LastAnswer() time.Time {
 func (f *Figures) countCause(cause calllog.Cause) {
 	f.causes[cause].Add(1)
 	switch cause {
-	case calllog.NoCallee:
+	case calllog.NoCallee, calllog.NoMajority:
 		f.noteFailure(view.CallsUnserved)
 	case calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused:
 		f.noteFailure(view.CallsFail)

@@ -39,6 +39,8 @@ type Figures struct {
 	rhythms atomic.Pointer[failureRhythms]
 	shards  [shardCount]atomic.Pointer[statsShard]
 	causes  calllog.Counters
+	// retried counts the refused calls whose callers retry them.
+	retried atomic.Uint64
 }
 
 // statsShard is one of several sets of a procedure's counters. Connections are spread over the shards, so that CPUs rarely write
@@ -229,6 +231,9 @@ func (o Outcome) String() string {
 // Causes returns how many calls of the procedure have failed or were slow, by cause. It leaves out calls that were addressed
 // to a specific callee that was drained or had left.
 func (f *Figures) Causes() calllog.Counts { return f.causes.Load() }
+
+// Retried returns the number of refused calls whose callers retry them.
+func (f *Figures) Retried() uint64 { return f.retried.Load() }
 
 // slowAfter returns the duration beyond which a call is slow. f is nil for a procedure that is not declared.
 func (f *Figures) slowAfter() time.Duration {

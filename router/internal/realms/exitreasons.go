@@ -46,6 +46,8 @@ func (all *calleeExitReasons) forget() {
 // client said GOODBYE.
 func (h *handler) noteLeave() {
 	switch {
+	case h.session.EndedBySilence():
+		h.recordExitReason(incidents.Silent)
 	case h.session.EndedAbruptly():
 		h.recordExitReason(incidents.Crashed)
 	case h.session.EndedByRouter():
@@ -53,8 +55,8 @@ func (h *handler) noteLeave() {
 	}
 }
 
-// ExitReasonOf returns how a callee that has just left this router ended: Crashed, Stopped, or "" if the router ended the
-// session.
+// ExitReasonOf returns how a callee that has just left this router ended: Crashed, Silent, Stopped, or "" if the router
+// ended the session for another reason.
 func (st *Set) ExitReasonOf(session wamp.ID) incidents.ExitKind {
 	st.exitReasons.mu.Lock()
 	defer st.exitReasons.mu.Unlock()

@@ -31,7 +31,8 @@ func (r *Recorder) recordInstanceExits(all []formerInstance) {
 	defer r.mu.Unlock()
 	for i := range all {
 		left := &all[i]
-		if left.Ending == incidents.Crashed {
+		r.reporter.silentInstances.noteExit(left, now)
+		if left.Ending.IsFailure() {
 			r.crashes.add(left, now)
 		}
 		if !recorded[left.Session] {

@@ -84,6 +84,11 @@ func (r *Reporter) completeGroup(group *view.CallGroup) {
 		if d != nil {
 			declared.Service = d.Service
 		}
+		subject, _ := r.subjectOf(clusterKey(view.ProcedureKey{Realm: declared.Realm, Match: declared.Match, URI: declared.URI}))
+		foundNoCallee := group.Cause == view.CauseNoCallee || len(group.Latest) > 0 && group.Latest[0].EndedWaiting
+		if last := r.silentInstances.of(subject); foundNoCallee && group.Last.After(last.at) {
+			group.SilentInstance = last.name
+		}
 	}
 	if group.Cause != view.CauseDenied && group.Cause != view.CausePermissionRemoved {
 		return

@@ -191,7 +191,7 @@ func (f *ProblemFinder) denialProblems() []view.Problem {
 // empty.
 func (f *ProblemFinder) recentFailures() map[view.Subject][]view.CallGroup {
 	bySubject := map[view.Subject][]view.CallGroup{}
-	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused, calllog.NoCallee} {
+	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused, calllog.NoCallee, calllog.NoMajority} {
 		for _, group := range f.reporter.realms.Calls.Groups(cause) {
 			if group.Declaration != nil && time.Since(group.Last) <= longWindow {
 				bySubject[*group.Declaration] = append(bySubject[*group.Declaration], group)
@@ -226,6 +226,11 @@ func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Pro
 				subject := view.Subject{Realm: service.Spec.Realm, Service: service.ID()}
 				vacancies = append(vacancies, view.MissingCallee{Subject: subject, Invoke: service.Spec.Invoke})
 			}
+		}
+	}
+	for i := range found {
+		if last := f.reporter.silentInstances.of(found[i].Subject); found[i].Reason == view.NoCallee && last.name != "" {
+			found[i] = found[i].WithSilentInstance(last.name)
 		}
 	}
 	return found, vacancies

@@ -29,6 +29,8 @@ type totals struct {
 	applicationErrors, late, slow uint64
 	// unknown counts the calls of unknown URIs. If they waited for a callee, late may include them.
 	unknown uint64
+	// retried counts the refusals that callers retry.
+	retried uint64
 }
 
 func totalsOf(f *dealer.Figures) totals {
@@ -40,7 +42,8 @@ func totalsOf(f *dealer.Figures) totals {
 		givenUp:           causes[calllog.GivenUp],
 		lost:              causes[calllog.Lost],
 		refused:           causes[calllog.Refused],
-		noCallee:          causes[calllog.NoCallee],
+		noCallee:          causes[calllog.NoCallee] + causes[calllog.NoMajority],
+		retried:           f.Retried(),
 		denied:            causes[calllog.PermissionRemoved],
 		applicationErrors: causes[calllog.ApplicationError],
 		late:              late,
@@ -69,6 +72,7 @@ func (t totals) since(before *totals) totals {
 	t.late -= before.late
 	t.slow -= before.slow
 	t.unknown -= before.unknown
+	t.retried -= before.retried
 	return t
 }
 
@@ -120,6 +124,7 @@ func (w *callWindow) recent(router string, current totals) *view.CallCounts {
 		Lost:              t.lost,
 		Refused:           t.refused,
 		Unserved:          t.noCallee,
+		Retried:           t.retried > 0,
 		Late:              max(t.late-min(t.late, t.unknown), min(t.late, t.slow)),
 	}
 }

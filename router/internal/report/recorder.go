@@ -258,6 +258,7 @@ func (r *Recorder) recordChanges() {
 	r.mu.Lock()
 	for _, change := range changes {
 		r.add(change)
+		r.reporter.silentInstances.noteChange(&change)
 	}
 	r.mu.Unlock()
 	r.compareLinks()

@@ -16,9 +16,10 @@ import (
 
 // Reporter implements the part of admin.Source that describes realms and procedures.
 type Reporter struct {
-	realms      *realms.Set
-	http        *httpapi.Server
-	suggestions suggestions
+	realms          *realms.Set
+	http            *httpapi.Server
+	suggestions     suggestions
+	silentInstances silentInstances
 }
 
 // New returns a Reporter for the realms and the HTTP API of one router.

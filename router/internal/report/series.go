@@ -185,7 +185,7 @@ func (c *intervalCalls) add(before, now *countedCalls) {
 	c.timeouts += calls.timeouts + calls.givenUp
 	c.refused += calls.refused
 	c.callDurations = view.SumTimes(c.callDurations, view.TimesSince(now.callDurations, before.callDurations))
-	effect := incidents.CallStats{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp}
+	effect := incidents.CallStats{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp, Retried: calls.retried > 0}
 	for bucket := range view.TimesSince(now.waitTimes, before.waitTimes).Buckets {
 		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // the bucket's upper bound
 	}

@@ -14,6 +14,7 @@ const causes = {
   GivenUp: "caller gave up",
   Lost: "callee lost",
   NoCallee: "no callee",
+  NoMajority: "no majority",
   Refused: "refused",
   PermissionRemoved: "permission removed",
   Denied: "denied",

@@ -127,7 +127,7 @@ function age(at) {
 }
 
 /** @param {Incident} incident */
-function callers({ callers: { calls, failed }, uncounted }) {
-  const counted = calls ? `Of ${plural(calls, "call")} around that time, ${failed ? count(failed) : "none"} failed.` : "";
+function callers({ callers: { calls, failed, retried }, uncounted }) {
+  const counted = calls ? `Of ${plural(calls, retried ? "attempt" : "call")} around that time, ${failed ? count(failed) : "none"} failed.` : "";
   return uncounted ? `${counted} Callers at ${uncounted.join(", ")} are not counted.` : counted;
 }

@@ -116,3 +116,15 @@ func TestCallThatIsGivenUpWithoutACalleeHasNotRun(t *testing.T) {
 		})
 	}
 }
+
+func TestCallWithoutAMajorityNamesThatCause(t *testing.T) {
+	runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
+		s.instance(2, "one", answers)
+		s.Kill(0)
+		s.Kill(1)
+		time.Sleep(10 * time.Second)
+		s.Join(2).StartCall("orders.get")
+		time.Sleep(time.Second)
+		s.expectFailedCalls(`1 NoMajority at "": waited 0, ran 0, took 0`)
+	})
+}

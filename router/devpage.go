@@ -49,7 +49,7 @@ func (s *devSource) gossipAddresses(except *Router) []string {
 func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := &ui.Cluster{Name: "wamp-router dev", Replicas: s.replicas}
+	out := &ui.Cluster{Name: "wamp-router dev", Replicas: s.replicas, Standalone: true}
 	for _, r := range s.routers {
 		address := r.AdminAddress()
 		out.Routers = append(out.Routers, ui.Router{

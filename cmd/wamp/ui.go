@@ -74,6 +74,7 @@ func (s *webUISource) Look(ctx context.Context) (*ui.Cluster, error) {
 	}
 	out := s.cached
 	out.Replicas = int(c.Replicas())
+	out.Standalone = true
 	for _, p := range c.StandaloneProblems() {
 		out.Problems = append(out.Problems, ui.Problem{Title: p.Title(), Text: p.Text})
 	}

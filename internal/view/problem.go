@@ -154,6 +154,21 @@ func (p *Problem) Title() string {
 	return p.Summary
 }
 
+// RecentFor is how long after its latest failure a problem or notice counts as going on.
+const RecentFor = 10 * time.Second
+
+// pastSummaries holds the summaries of the problems that outlast their failures, in the past tense.
+var pastSummaries = map[Reason]string{CallsFail: "calls failed", CallsUnserved: "calls found no callee"}
+
+// PastSummary returns the summary in the past tense if the problem consists of failed calls, and none has failed for RecentFor.
+// Otherwise it returns "". Such a problem stays until a call shows the recovery.
+func (p *Problem) PastSummary(now time.Time) string {
+	if p.Last.IsZero() || now.Sub(p.Last) < RecentFor {
+		return ""
+	}
+	return pastSummaries[p.Reason]
+}
+
 // MaxProblems is the maximum number of problems in one response of GET /v1/problems.
 const MaxProblems = 200
 
@@ -161,6 +176,11 @@ const MaxProblems = 200
 type Problems struct {
 	// Problems are sorted, the most severe first.
 	Problems []Problem `json:"problems"`
+	// Unevaluated is true if the router has not looked for problems, because it does not serve.
+	Unevaluated bool `json:"unevaluated,omitempty"`
+	// LatestFailed lists the services and procedures whose latest calls have all just failed. That shows an outage seconds
+	// before the failures are enough for a problem.
+	LatestFailed []Subject `json:"latestFailed,omitempty"`
 	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`
 	// Notices lists refused callees that are not missed. Any client can cause these, so they do not fail `status --check`.
@@ -246,6 +266,9 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	}
 	list := NewProblems(all)
 	list.Omitted += omitted
+	for _, answer := range answers {
+		list.LatestFailed = append(list.LatestFailed, answer.LatestFailed...)
+	}
 	list.Notices = firstNotices(NewProblems(notices).Problems)
 	list.Overloads = MergeOverloads(overloads)
 	list.AbandonedCalls = MergeAbandonedCalls(kept)

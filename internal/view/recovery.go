@@ -23,6 +23,8 @@ type FailureRhythm struct {
 	Last time.Time
 	// pauses holds the pauses between failures that are long enough to extend minQuietTime, the oldest first.
 	pauses []failurePause
+	// run is the number of failures up to Last with no answer between them.
+	run int
 }
 
 type failurePause struct {
@@ -40,7 +42,20 @@ func (r *FailureRhythm) Add(now, lastAnswer time.Time) {
 		}
 		r.pauses = append(r.pauses, failurePause{began: r.Last, length: length, answered: lastAnswer.After(r.Last)})
 	}
+	if lastAnswer.After(r.Last) {
+		r.run = 0
+	}
+	r.run++
 	r.Last = now
+}
+
+// Run returns how many calls in a row have failed, if the last of them did within RecentFor and no answer has followed.
+// Otherwise it returns 0. lastAnswer is as for Add.
+func (r *FailureRhythm) Run(now, lastAnswer time.Time) int {
+	if lastAnswer.After(r.Last) || now.Sub(r.Last) >= RecentFor {
+		return 0
+	}
+	return r.run
 }
 
 // IsOver reports whether the failures have ended: a call was answered since the last of them, and no call has failed for much

@@ -13,6 +13,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 var update = flag.Bool("update", false, "write what is printed into testdata")
@@ -103,6 +104,10 @@ func healthy() *routers.Cluster {
 			}
 		}
 		c.Links[name] = links
+	}
+	c.Problems = map[string]*view.Problems{}
+	for name := range c.States {
+		c.Problems[name] = &view.Problems{}
 	}
 	return c
 }

@@ -37,6 +37,9 @@ func TestWhatIsPrinted(t *testing.T) {
 		{At: now.Add(-time.Minute).UnixMicro(), From: "billing-0", To: "billing-1", Cause: v1alpha1.CauseUnreachable},
 	}
 	ejecting := healthy()
+	// Without the routers' problems, the status describes the callees itself.
+	failedOver.Problems = nil
+	ejecting.Problems = nil
 	// The routers of the fixture share one callee list, so this ejects the callee at all of them.
 	ejecting.States["demo-0"].Procedures[0].Callees[0].EjectedUntil = now.Add(25 * time.Second).Unix()
 	for name, r := range map[string]interface{ Write(io.Writer) error }{

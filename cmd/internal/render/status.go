@@ -267,7 +267,7 @@ func (c *Count) add(name string, conditions []metav1.Condition, generation int64
 	}
 }
 
-// headline returns the first line of the status.
+// headline returns the line that says whether the cluster is Ready.
 func (s *Status) headline() string {
 	var silent []string
 	for i := range s.Routers {
@@ -278,6 +278,9 @@ func (s *Status) headline() string {
 	// The condition Ready stays True until the operator has noticed the loss of a router.
 	if s.Ready && !s.standalone && s.OperatorSeen == nil && len(silent) > 0 {
 		return fmt.Sprintf("WampCluster %s/%s was last reported Ready, but %s did not respond.", s.Namespace, s.Name, phrase.AtMost(silent, 4))
+	}
+	if s.Ready && !s.standalone && s.OperatorSeen == nil && s.Replicas > 0 && s.Verdict.Serving != view.Served {
+		return fmt.Sprintf("WampCluster %s/%s was last reported Ready.", s.Namespace, s.Name)
 	}
 	state := "Ready"
 	if !s.Ready {
@@ -296,13 +299,26 @@ func (s *Status) headline() string {
 	return head
 }
 
+// verdictText returns the lines that state a verdict other than view.Served.
+func (s *Status) verdictText() string {
+	if s.Verdict.Text == "" {
+		return s.Verdict.Headline + "\n"
+	}
+	return s.Verdict.Headline + "\n" + wrapped("  ", s.Verdict.Text)
+}
+
 // Write prints the status as text and tables.
 func (s *Status) Write(w io.Writer) error {
-	if s.Verdict.Headline != "" {
-		fmt.Fprintln(w, s.Verdict.Headline)
-		fmt.Fprintln(w, wrapped("  ", s.Verdict.Text))
+	switch s.Verdict.Serving {
+	case view.NotServed:
+		fmt.Fprintln(w, s.verdictText())
+		fmt.Fprintln(w, s.headline())
+	case view.NotKnown:
+		fmt.Fprintln(w, s.headline())
+		fmt.Fprint(w, s.verdictText())
+	default:
+		fmt.Fprintln(w, s.headline())
 	}
-	fmt.Fprintln(w, s.headline())
 	for i := range s.Conditions {
 		label := "\nThen: "
 		if i == 0 {
@@ -331,9 +347,6 @@ func (s *Status) Write(w io.Writer) error {
 // screen.
 const shownProblems = 10
 
-// agedAfter is the age from which the latest failure of a problem or notice is printed with that age.
-const agedAfter = 10 * time.Second
-
 func writeProblems(w io.Writer, now time.Time, heading string, all []view.Problem, omitted int) {
 	if len(all) == 0 {
 		return
@@ -342,7 +355,7 @@ func writeProblems(w io.Writer, now time.Time, heading string, all []view.Proble
 	shown := all[:min(len(all), shownProblems)]
 	for i := range shown {
 		text := shown[i].Text
-		if last := shown[i].Last; now.Sub(last) >= agedAfter && !last.IsZero() {
+		if last := shown[i].Last; now.Sub(last) >= view.RecentFor && !last.IsZero() {
 			text += " Last seen " + ago(now, last) + " ago."
 		}
 		fmt.Fprint(w, wrapped("  ", shown[i].Title()), wrapped("    ", text))

@@ -55,7 +55,7 @@ func (m *rateMeter) add(now time.Time, count view.Tally) {
 	}
 }
 
-// poll periodically reads the router's counters, rotations, links, problems and incident history, as long as any browser
+// poll periodically reads the router's counters, rotations, links, failed calls and incident history, as long as any browser
 // page is visible.
 func (p *peer) poll(ctx context.Context) {
 	var linksReadAt time.Time
@@ -67,7 +67,6 @@ func (p *peer) poll(ctx context.Context) {
 			if time.Since(linksReadAt) >= linksPollInterval {
 				linksReadAt = time.Now()
 				p.readLinks(ctx)
-				p.readProblems(ctx)
 				p.readFailedCalls(ctx)
 				p.readHistory(ctx)
 			}

@@ -6,5 +6,7 @@
 // Browsers receive changes as server-sent events. Data from before a page was opened comes from the routers too: GET
 // /v1/ended returns the failed calls, GET /v1/history the incidents, and GET /v1/series the data for the charts.
 //
+// The server writes the headline (headline.go), and calls nothing served without fresh evidence from the routers (evidence.go).
+//
 // WAMP clients choose the names that the page shows, so the page renders them as text, never as HTML.
 package ui

@@ -72,7 +72,28 @@ func (h *hub) notices() []problemView {
 			Severity: informational, Calls: notice.Reason != view.Reason(view.CauseLoginFailed),
 		})
 	}
-	return out
+	return mergeByTitle(out)
+}
+
+// mergeByTitle combines notices with the same title, such as those about the different errors of one URI.
+func mergeByTitle(notices []problemView) []problemView {
+	merged := []problemView{}
+	for _, notice := range notices {
+		at := slices.IndexFunc(merged, func(other problemView) bool { return other.Title == notice.Title })
+		if at < 0 {
+			merged = append(merged, notice)
+			continue
+		}
+		first := &merged[at]
+		first.Text += " " + notice.Text
+		if notice.Since.Before(first.Since) {
+			first.Since = notice.Since
+		}
+		if notice.Last.After(first.Last) {
+			first.Last = notice.Last
+		}
+	}
+	return merged
 }
 
 // calls handles GET /calls. It responds with the groups of failed calls or, with slow=true, of slow calls. It sends all groups

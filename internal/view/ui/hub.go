@@ -54,6 +54,8 @@ type hub struct {
 	callees           map[string]int // maps a router's name to its number of callees
 	rotations         map[uint64]*rotation
 	reportedProblems  view.Problems // the problems of procedures and services, from all routers
+	mergedAt          time.Time     // when reportedProblems was last merged
+	assessment        assessment
 	procedureProblems map[view.ProcedureKey]problemSummary
 	serviceProblems   map[string]problemSummary // maps a WampService.ID to the service's worst problem
 	config            routerConfig
@@ -181,6 +183,7 @@ func (h *hub) discoverRouters(ctx context.Context) {
 			h.syncRouters(ctx, cluster)
 		}
 		h.addFullStream()
+		h.choosePrimary() // the wait for a connecting router may be over
 		h.journal.prune()
 		h.notifyPages(func(p *page) { p.clusterChanged = true })
 		h.mu.Unlock()
@@ -214,12 +217,15 @@ func (h *hub) syncRouters(ctx context.Context, cluster *Cluster) {
 			continue
 		}
 		p := &peer{Router: r, hub: h, pollWake: make(chan struct{}, 1), statsWake: make(chan struct{}, 1)}
+		p.problemsWake = make(chan struct{}, 1)
+		p.problemPoll.askedAt = time.Now() // the first request is for the state stream
 		h.peers[r.Name] = p
 		if r.Get != nil {
 			var following context.Context
 			following, p.cancel = context.WithCancel(ctx)
 			h.wg.Go(func() { p.follow(following) })
 			h.wg.Go(func() { p.poll(following) })
+			h.wg.Go(func() { p.pollProblems(following) })
 			h.wg.Go(func() { p.followLoad(following) })
 			h.wg.Go(func() { p.pollStats(following) })
 		}
@@ -254,7 +260,11 @@ func (h *hub) notifyPages(mark func(*page)) {
 }
 
 func (h *hub) procedureChanged(key view.ProcedureKey) {
-	h.notifyPages(func(p *page) { p.procedures[key] = struct{}{} })
+	_, declared := h.declared[key]
+	h.notifyPages(func(p *page) {
+		p.procedures[key] = struct{}{}
+		p.clusterChanged = p.clusterChanged || declared // for the headline
+	})
 }
 
 // sortedRouters returns the routers in natural order of their names: demo-2 before demo-10.
@@ -288,12 +298,13 @@ func (h *hub) addFullStream() {
 	if slices.ContainsFunc(peers, func(p *peer) bool { return p.reopeningAsFull || p.canBePrimary() && !h.isolated(p) }) {
 		return
 	}
-	for _, p := range peers {
-		if p.connected && p.report.Router.Ready && !h.isolated(p) {
-			p.reopeningAsFull = true
-			p.endStream(errReopenAsFullStream)
-			return
-		}
+	at := slices.IndexFunc(peers, func(p *peer) bool { return p.connected && p.report.Router.Ready && !h.isolated(p) })
+	if at < 0 && !slices.ContainsFunc(peers, (*peer).isInMinority) {
+		at = slices.IndexFunc(peers, func(p *peer) bool { return p.connected && p.report.Router.Minority })
+	}
+	if at >= 0 {
+		peers[at].reopeningAsFull = true
+		peers[at].endStream(errReopenAsFullStream)
 	}
 }
 
@@ -316,7 +327,7 @@ func (h *hub) noRouterAccess() bool {
 
 // choosePrimary selects h.primary, the router whose procedures and services the pages show. It keeps the current router
 // while that is usable, and otherwise picks another with a full state stream. A router that is isolated from the others is
-// the last choice. If there is no candidate, the pages keep their data.
+// the next choice, and one in a minority the last. If there is no candidate, the pages keep their data.
 func (h *hub) choosePrimary() {
 	fit := func(p *peer) bool { return p.canBePrimary() && !h.isolated(p) }
 	if h.primary != nil && fit(h.primary) {
@@ -324,9 +335,13 @@ func (h *hub) choosePrimary() {
 	}
 	peers := h.sortedRouters()
 	if !slices.ContainsFunc(peers, fit) {
-		if fit = (*peer).canBePrimary; h.primary != nil && fit(h.primary) {
-			return
-		}
+		fit = (*peer).canBePrimary
+	}
+	if !slices.ContainsFunc(peers, fit) && !slices.ContainsFunc(peers, (*peer).isConnecting) {
+		fit = (*peer).isInMinority
+	}
+	if h.primary != nil && fit(h.primary) {
+		return
 	}
 	for _, p := range peers {
 		if !fit(p) {

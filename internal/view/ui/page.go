@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -117,6 +116,9 @@ type procedureView struct {
 	AwaitsLease bool `json:"awaitsLease,omitempty"`
 	// ScaledToZero is true if the procedure has no callee, its declaration allows that, and Note reports no problem.
 	ScaledToZero bool `json:"scaledToZero,omitempty"`
+
+	// worst is the source of Note and Severity.
+	worst problemSummary
 }
 
 type calleeView struct {
@@ -151,6 +153,7 @@ type rotationView struct {
 func (h *hub) nextMessage(p *page) *message {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.reassess()
 	m := &message{}
 	if p.clusterChanged && (h.cluster != nil || h.sourceError != "") {
 		m.Cluster = h.view()
@@ -220,19 +223,20 @@ func (h *hub) procedure(key view.ProcedureKey) procedureView {
 	if len(state.Callees) == 0 {
 		out.Invoke = declared.Invoke
 	}
-	worst := cmp.Or(h.procedureProblems[key], h.serviceProblems[out.Service])
+	worst := h.procedureProblems[key].orWorse(h.serviceProblems[out.Service])
 	if out.AwaitsLease && worst.severity != failing {
-		worst = problemSummary{view.LeaseAwaitedSummary, degraded}
+		worst = problemSummary{summary: view.LeaseAwaitedSummary, severity: degraded}
 	}
 	switch {
 	case out.Service != "" && (len(state.Callees) > 0 || declared.Name != ""):
 		out.Declared = "service " + out.Service
-	case declared.Name != "" && declared.Invoke != out.Invoke && worst.severity != failing:
-		worst = problemSummary{"declared with policy " + string(declared.Invoke), degraded}
+	case declared.Name != "" && declared.Invoke != out.Invoke:
+		worst = worst.orWorse(problemSummary{summary: "declared with policy " + string(declared.Invoke), severity: degraded})
 	}
 	if worst.summary == "" && declared.Note != "" {
-		worst = problemSummary{declared.Note, degraded}
+		worst = problemSummary{summary: declared.Note, severity: degraded}
 	}
+	out.worst = worst
 	out.Note = worst.summary
 	out.Severity = worst.severity
 	if len(state.Callees) == 0 && out.Note == "" {
@@ -278,6 +282,9 @@ func (h *hub) setVisibleContent(id string, s visibleContent) bool {
 	for _, peer := range h.peers {
 		wake(peer.pollWake)
 		wake(peer.statsWake)
+		if !peer.hasFreshProblems() {
+			wake(peer.problemsWake)
+		}
 	}
 	return true
 }

@@ -44,6 +44,8 @@ type peer struct {
 	failedCalls      *view.EndedCalls // the router's failed and slow calls; nil until first fetched
 	links            []v1alpha1.RouterLinkState
 	reportedProblems *view.Problems // the router's list of problems; nil until first fetched
+	problemPoll      problemPoll
+	problemsWake     chan struct{} // triggers a poll of the problems
 	activity         activity
 	// load maps a procedure to its numbers of running and waiting calls. Idle procedures are left out, unless they are
 	// listed in a WampService's spec.procedures.
@@ -57,6 +59,10 @@ type peer struct {
 func (p *peer) canBePrimary() bool {
 	return p.connected && p.hasFullStream && (p.report.Router.Ready || p.report.Router.Draining)
 }
+
+// isInMinority reports whether this router sends procedures and services, but is in a minority. Its lists are incomplete, so it
+// supplies the pages only if no router serves.
+func (p *peer) isInMinority() bool { return p.connected && p.hasFullStream && p.report.Router.Minority }
 
 // streamIncludes reports whether the router's state stream currently lists the procedure key.
 func (p *peer) streamIncludes(key view.ProcedureKey) bool {
@@ -125,6 +131,8 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 		p.connected, p.streamError = true, ""
 		wake(p.statsWake)
 		wake(p.pollWake)
+		p.problemPoll = problemPoll{}
+		wake(p.problemsWake)
 		if h.listLoaded && p.report.Router != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}

@@ -2,29 +2,15 @@ package ui
 
 import (
 	"cmp"
-	"context"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/phrase"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
-
-// readProblems asks a router for the problems of procedures and services.
-func (p *peer) readProblems(ctx context.Context) {
-	got, err := fetch[view.Problems](ctx, p, "/v1/problems")
-	h := p.hub
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if err != nil || ctx.Err() != nil || !p.connected || reflect.DeepEqual(got, p.reportedProblems) {
-		return
-	}
-	p.reportedProblems = got
-	h.mergeProblems()
-}
 
 // mergeProblems merges the problem lists of the connected routers, updates the worst problem of each procedure and service,
 // and notifies the pages.
@@ -36,15 +22,21 @@ func (h *hub) mergeProblems() {
 		}
 	}
 	h.reportedProblems = *view.MergeProblems(answers)
+	h.mergedAt = time.Now()
 	notes := map[view.ProcedureKey]problemSummary{}
 	serviceNotes := map[string]problemSummary{}
 	for _, problem := range h.reportedProblems.Problems {
-		found := problemSummary{problem.Summary, severityOf(problem.Reason)}
+		found := h.summarize(&problem)
 		for _, key := range affectedProcedures(&problem) {
-			notes[key] = cmp.Or(notes[key], found)
+			notes[key] = notes[key].orWorse(found)
 		}
 		if problem.Service != "" && problem.Match != v1alpha1.MatchExact && problem.Calls == nil {
-			serviceNotes[problem.Service] = cmp.Or(serviceNotes[problem.Service], found)
+			serviceNotes[problem.Service] = serviceNotes[problem.Service].orWorse(found)
+		}
+	}
+	for _, subject := range h.reportedProblems.LatestFailed {
+		if key := (view.ProcedureKey{Realm: subject.Realm, Match: subject.Match, URI: subject.URI}); subject.IsProcedure() {
+			notes[key] = notes[key].orWorse(latestFailed)
 		}
 	}
 	if !maps.Equal(serviceNotes, h.serviceProblems) {
@@ -96,6 +88,41 @@ func affectedProcedures(problem *view.Problem) []view.ProcedureKey {
 type problemSummary struct {
 	summary  string
 	severity severity
+	// last is the time of the latest failure if summary is in the past tense, and otherwise zero.
+	last time.Time
+}
+
+// latestFailed is the state of a service or procedure in view.Problems.LatestFailed.
+var latestFailed = problemSummary{summary: "latest calls failed", severity: degraded}
+
+// summarize returns the summary of a problem as of the last merge.
+func (h *hub) summarize(p *view.Problem) problemSummary {
+	if past := p.PastSummary(h.mergedAt); past != "" {
+		return problemSummary{summary: past, severity: degraded, last: p.Last}
+	}
+	return problemSummary{summary: p.Summary, severity: severityOf(p.Reason)}
+}
+
+// orWorse returns other if it says more about the present state of calls than s, and otherwise s.
+func (s problemSummary) orWorse(other problemSummary) problemSummary {
+	if other.rank() > s.rank() {
+		return other
+	}
+	return s
+}
+
+func (s problemSummary) rank() int {
+	switch {
+	case s.severity == failing:
+		return 4
+	case s == latestFailed:
+		return 3
+	case !s.last.IsZero():
+		return 2
+	case s.severity != "":
+		return 1
+	}
+	return 0
 }
 
 // severity is the level at which the page displays a problem. It is empty if there is no problem.
@@ -132,7 +159,7 @@ type problemView struct {
 func (h *hub) routerStates() map[string]*v1alpha1.RouterReplicaState {
 	states := map[string]*v1alpha1.RouterReplicaState{}
 	for name, p := range h.peers {
-		if p.connected {
+		if p.connected && !p.isSilent() {
 			states[name] = p.report.Router
 		}
 	}
@@ -155,20 +182,32 @@ func (h *hub) problems() []problemView {
 	states := h.routerStates()
 	for _, p := range h.sortedRouters() {
 		switch {
-		case p.connected:
+		case slices.Contains(h.assessment.silent, p.Name):
+			first = append(first, problemView{
+				Title: p.Name + " does not answer", Text: "Its process may be frozen, or its host cut off.", Since: p.problemPoll.askedAt,
+				Severity: degraded, Commands: h.command("Look at its pod", "describe", p.Name),
+			})
+		case states[p.Name] != nil:
+			if slices.Contains(h.assessment.unread, p.Name) {
+				text := strings.TrimRight(p.problemPoll.failure, ".") + "."
+				first = append(first, problemView{Title: "The problems at " + p.Name + " cannot be read", Text: text, Severity: degraded})
+			}
 			for _, problem := range view.EvaluateRouter(p.Name, p.links, states) {
 				out = append(out, newProblemView(&problem))
 			}
-		case p.State == "" && p.streamError != "":
+		case !p.connected && p.State == "" && p.streamError != "":
 			first = append(first, problemView{
 				Title: p.Name + " is out of reach", Text: strings.TrimRight(p.streamError, ".") + ".", Since: p.lostAt,
 				Severity: degraded, Commands: h.command("Look at its pod", "describe", p.Name),
 			})
 		}
 	}
-	for i := range h.reportedProblems.Problems {
-		card := newProblemView(&h.reportedProblems.Problems[i])
-		card.Commands = h.commandsForProblem(&h.reportedProblems.Problems[i])
+	for _, problem := range h.reportedProblems.Problems {
+		shown := h.summarize(&problem)
+		problem.Summary = shown.summary
+		card := newProblemView(&problem)
+		card.Severity = shown.severity
+		card.Commands = h.commandsForProblem(&problem)
 		out = append(out, card)
 	}
 	if h.reportedProblems.Omitted > 0 {

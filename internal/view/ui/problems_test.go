@@ -1,7 +1,9 @@
 package ui
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
@@ -33,5 +35,18 @@ func TestLostRouterIsTheFirstProblem(t *testing.T) {
 	h.peers = map[string]*peer{"b": {Router: Router{Name: "b"}, hub: h, streamError: "connection refused"}}
 	if got := h.problems(); len(got) != 2 || got[0].Title != "b is out of reach" {
 		t.Errorf("the problems are %+v, want two, the first about router b", got)
+	}
+}
+
+func TestNoticesWithOneTitleAreOneCard(t *testing.T) {
+	h := newHub(unreachableCluster{})
+	ended := &view.EndedCalls{}
+	for _, errorURI := range []string{"com.sold_out", "com.closed"} {
+		kind := view.CallKind{Cause: view.CauseApplicationError, Realm: "shop", URI: "com.buy", Error: errorURI}
+		ended.Groups = append(ended.Groups, view.CallGroup{CallKind: kind, Count: 1, Last: time.Now()})
+	}
+	h.peers["a"] = &peer{hub: h, connected: true, failedCalls: ended}
+	if got := h.notices(); len(got) != 1 || !strings.Contains(got[0].Text, "com.sold_out") || !strings.Contains(got[0].Text, "com.closed") {
+		t.Errorf("the notices are %+v, want one with both errors", got)
 	}
 }

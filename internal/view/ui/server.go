@@ -27,7 +27,7 @@ const (
 	writeTimeout = 10 * time.Second
 	// heartbeat is the interval at which an empty message is sent. A page that receives nothing for three intervals shows that
 	// it is not live; see silenceLimit in assets/store.js.
-	heartbeat = 2 * time.Second
+	heartbeat = time.Second
 	// messageInterval is the shortest time between two messages to a page. activityInterval is the interval at which updated
 	// counters are sent if no other change triggers a message.
 	messageInterval  = 40 * time.Millisecond

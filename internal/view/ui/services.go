@@ -40,7 +40,13 @@ type serviceView struct {
 	AwaitsLease bool `json:"awaitsLease,omitempty"`
 	// Detail is set only for the service whose detail view is open.
 	Detail *serviceDetail `json:"detail,omitempty"`
+
+	// worst is the source of Severity and State, if the service has a problem.
+	worst problemSummary
 }
+
+// stateNoCallee is the state of a service that lacks its only instance, although that is no problem.
+const stateNoCallee = "no callee"
 
 type serviceDetail struct {
 	Exclusive bool           `json:"exclusive"`
@@ -167,19 +173,23 @@ func (h *hub) services(detailed string) []serviceView {
 			AwaitsLease: serviceAwaitsLease(&state),
 		}
 		// Evaluate the instances here, because the state stream is more current than the routers' polled problem lists.
-		found := view.NewProblems(append(view.EvaluateService(declared, &state), ofFailures[id]...)).Problems
+		for _, problem := range view.NewProblems(append(view.EvaluateService(declared, &state), ofFailures[id]...)).Problems {
+			row.worst = row.worst.orWorse(h.summarize(&problem))
+		}
+		if slices.Contains(h.reportedProblems.LatestFailed, view.Subject{Realm: row.Realm, Service: id}) {
+			row.worst = row.worst.orWorse(latestFailed)
+		}
+		if row.AwaitsLease && row.worst.severity != failing {
+			row.worst = problemSummary{summary: view.LeaseAwaitedSummary, severity: degraded}
+		}
 		switch {
-		case len(found) > 0:
-			row.Severity = severityOf(found[0].Reason)
-			row.State = found[0].Summary
+		case row.worst.severity != "":
+			row.Severity = row.worst.severity
+			row.State = row.worst.summary
 		case view.ServiceLacksOnlyInstance(declared, &state):
-			row.State = "no callee"
+			row.State = stateNoCallee
 		case row.Instances == 0:
 			row.State = "scaled to zero"
-		}
-		if row.AwaitsLease && row.Severity != failing {
-			row.Severity = degraded
-			row.State = view.LeaseAwaitedSummary
 		}
 		for i := range state.Instances {
 			if state.Instances[i].Stamp == state.Active && !row.AwaitsLease {

@@ -28,6 +28,8 @@ type Cluster struct {
 	// Replicas is the desired number of routers.
 	Replicas int
 	Routers  []Router
+	// Standalone is true if no operator runs the routers.
+	Standalone bool
 	// Problems lists the problems that the Source has found, the most important first.
 	Problems []Problem
 	// Declared lists the procedures that have a WampProcedure. Known is true if the Source could read them; otherwise

@@ -46,8 +46,17 @@ interface RouterView {
   links?: { to: string; up: boolean; via?: string }[];
 }
 
+interface Headline {
+  kind: "error" | "warning" | "idle" | "fine";
+  title: string;
+  text?: string;
+  last?: string;
+}
+
 interface ClusterView {
   name: string;
+  serving: "Served" | "NotServed" | "NotKnown";
+  headline: Headline;
   replicas: number;
   problems: ProblemView[];
   risks: ProblemView[];

@@ -1,12 +1,18 @@
 package ui
 
 import (
+	"cmp"
 	"slices"
+
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // clusterView is the overview of the cluster as sent to a browser. Services and procedures are sent separately.
 type clusterView struct {
-	Name     string        `json:"name"`
+	Name string `json:"name"`
+	// Serving is the verdict on the cluster. Unless it is view.Served, the browser shows no row as healthy.
+	Serving  view.Serving  `json:"serving"`
+	Headline headline      `json:"headline"`
 	Replicas int           `json:"replicas"`
 	Problems []problemView `json:"problems"`
 	Risks    []problemView `json:"risks"`
@@ -26,7 +32,8 @@ type clusterView struct {
 type routerView struct {
 	Name     string `json:"name"`
 	Location string `json:"place,omitempty"`
-	// State is "ready", "draining", "minority", "cut off", "starting", "connecting", "out of reach", or the state of the pod.
+	// State is "ready", "draining", "minority", "cut off", "silent", "starting", "connecting", "out of reach", or the state of
+	// the pod.
 	State     string     `json:"state"`
 	Reason    string     `json:"why,omitempty"`
 	Connected bool       `json:"heard"`
@@ -56,6 +63,8 @@ func (h *hub) view() *clusterView {
 	for _, p := range h.sortedRouters() {
 		out.Routers = append(out.Routers, p.view())
 	}
+	out.Serving = h.assessment.Serving
+	out.Headline = h.headlineOf(out)
 	return out
 }
 
@@ -68,6 +77,12 @@ func (p *peer) view() routerView {
 				out.State = "connecting"
 			}
 		}
+		return out
+	}
+	if p.isSilent() {
+		out.Connected = false
+		out.State = cmp.Or(p.State, "silent")
+		out.Reason = "it answers no request"
 		return out
 	}
 	out.Version, out.Sessions = p.report.Router.Version, p.report.Router.Sessions

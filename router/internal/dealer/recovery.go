@@ -80,3 +80,16 @@ func (f *Figures) Recovered(reason view.Reason, answeredElsewhere time.Time) (la
 	rhythm := rhythms.of(reason)
 	return rhythm.Last, rhythm.IsOver(time.Now(), f.LastAnswer(), !answeredElsewhere.Before(rhythm.Last))
 }
+
+// FailuresInARow returns how many of the latest calls have just failed or found no callee; see view.FailureRhythm.Run.
+func (f *Figures) FailuresInARow() int {
+	rhythms := f.rhythms.Load()
+	if rhythms == nil {
+		return 0
+	}
+	rhythms.mu.Lock()
+	defer rhythms.mu.Unlock()
+	now := time.Now()
+	lastAnswer := f.LastAnswer()
+	return rhythms.unserved.Run(now, lastAnswer) + rhythms.failed.Run(now, lastAnswer)
+}

@@ -77,8 +77,10 @@ func (f *ProblemFinder) Problems() *view.Problems {
 	out.Overloads = view.MergeOverloads(f.Overloads())
 	out.Links = f.reporter.unhealthyLinks()
 	out.AbandonedCalls = f.reporter.abandonedCallCounts()
+	out.LatestFailed = f.reporter.latestFailed()
 	docs := f.documents()
 	if docs == nil {
+		out.Unevaluated = true
 		return out
 	}
 	out.Notices = f.notices()

@@ -29,6 +29,26 @@ func subjectOfFigures(realm string, figures *dealer.Figures) view.Subject {
 	return view.Subject{Realm: realm, URI: figures.URI, Match: v1alpha1.MatchPolicy(figures.Match.String())}
 }
 
+// minFailuresInARow is how many calls in a row must have failed for view.Problems.LatestFailed. Single failures are normal.
+const minFailuresInARow = 2
+
+// latestFailed returns the services and declared procedures whose latest calls at this router have all just failed, sorted.
+func (r *Reporter) latestFailed() (subjects []view.Subject) {
+	for realm := range r.realms.All {
+		for figures := range realm.Dealer.Figures {
+			if figures.FailuresInARow() < minFailuresInARow {
+				continue
+			}
+			if subject, declared := r.subjectOf(keyOf(subjectOfFigures(realm.Name, figures))); declared {
+				subjects = append(subjects, subject)
+			}
+		}
+	}
+	slices.SortFunc(subjects, orderSubjects)
+	subjects = slices.Compact(subjects)
+	return subjects[:min(len(subjects), view.MaxProblems)]
+}
+
 // isOver reports whether the calls behind a problem from view.EvaluateCalls have recovered. If not, it adds a query for the
 // other routers to f.recoveryQueries. Called with mu held.
 func (f *ProblemFinder) isOver(p *view.Problem, figures *dealer.Figures) bool {

@@ -1,11 +1,12 @@
 // The page's entry point. It shows the view that the URL fragment selects, and handles the header and the keyboard shortcuts.
-import { byId, el, plural, setText, time } from "./dom.js";
-import { connect, connecting, stale, store, watch } from "./store.js";
+import { byId, el, patch, plural, setText, time } from "./dom.js";
+import { connect, serving, stale, store, watch } from "./store.js";
 import { callsView } from "./calls.js";
 import { sentence } from "./events.js";
 import { eventsView } from "./incidents.js";
 import { enter, restoreScroll } from "./memory.js";
 import { overview } from "./overview.js";
+import { headline } from "./problems.js";
 import { serviceView } from "./service.js";
 import { proceduresView } from "./procedures.js";
 import { procedureView } from "./procedure.js";
@@ -14,6 +15,7 @@ import { realmView } from "./realm.js";
 const main = byId("main");
 const name = byId("name");
 const state = byId("state");
+const outage = byId("outage");
 const announce = byId("announce");
 /**
  * views maps the first segment of the URL fragment to a view's title, its constructor, the navigation tab to highlight, and
@@ -73,6 +75,7 @@ function openView() {
     else a.removeAttribute("aria-current");
   }
   updateTitle();
+  updateOutage();
   watch(view.wanted?.());
   restoreScroll();
 }
@@ -83,13 +86,21 @@ function updateTitle() {
   document.title = `${views[kind].title} – ${shown}`;
 }
 
+// updateOutage marks the rows as old unless the cluster is known to serve. Views without a headline of their own then get it too.
+function updateOutage() {
+  const line = store.live && serving() !== "Served" && store.cluster?.headline.kind !== "idle" ? store.cluster?.headline : undefined;
+  main.classList.toggle("unsure", !!line);
+  outage.hidden = !line || kind === "services";
+  patch(outage, line && !outage.hidden ? [headline(line)] : []);
+}
+
 function updateStatusPill() {
   const c = store.cluster;
   let tone = "wait", text = "connecting…";
   if (!store.live && c) text = "not live: reconnecting…";
-  else if (store.live && c && !connecting()) {
+  else if (store.live && c && c.headline.kind !== "idle") {
     const ready = c.routers.filter((r) => r.state === "ready").length;
-    const good = ready >= c.replicas && !c.problems.length;
+    const good = c.serving === "Served" && ready >= c.replicas && !c.problems.length;
     tone = good ? "good" : !ready || c.problems.some((p) => p.severity === "error") ? "bad" : "warning";
     text = `${good ? "✓" : "!"} ${ready} of ${plural(c.replicas, "router")} ready`;
     if (c.problems.length) text += `, ${plural(c.problems.length, "problem")}`;
@@ -105,6 +116,7 @@ function updateStatusPill() {
 connect((changed) => {
   if (changed.cluster || changed.live) {
     updateStatusPill();
+    updateOutage();
     updateTitle();
   }
   for (const e of changed.events ?? []) {

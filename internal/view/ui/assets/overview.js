@@ -3,9 +3,9 @@ import { callCells, count, el, nameText, patch, plural, throttled } from "./dom.
 import { subjectAddress, subjectKey } from "./addresses.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
-import { badge, cards } from "./problems.js";
+import { badge, cards, headline, shownState } from "./problems.js";
 import { routersTable } from "./routers.js";
-import { briefNameOf, connecting, sharesCalls, stale, store } from "./store.js";
+import { briefNameOf, serving, sharesCalls, stale, store } from "./store.js";
 import { table } from "./table.js";
 
 const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
@@ -21,7 +21,6 @@ const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
  * @property {string} state
  * @property {string} active
  * @property {number} instances
- * @property {boolean | undefined} awaitsLease
  */
 
 /** @returns {View} */
@@ -29,6 +28,7 @@ export function overview() {
   /** @type {Map<string, CallFigures>} */
   let figures = new Map(); // maps each row's subjectKey to its call statistics
   let hasFigures = false;
+  let drawnServing = serving();
   /** @type {Row[]} */
   let rows = [];
 
@@ -42,13 +42,13 @@ export function overview() {
     class: "services",
     folded: 8,
     key: (/** @type {Row} */ row) => row.key,
-    text: (row) => [row.name, row.about, row.state, row.active].join(" "),
+    text: (row) => [row.name, row.about, shownState(row)[1], row.active].join(" "),
     rowClass: (row) => row.severity,
     columns: [
       { title: "Service", order: (row) => row.name, cell: (row) => [el("a", { href: subjectAddress(row.subject) }, row.name), el("small", null, row.about)] },
-      { title: "State", order: (row) => -rank[row.severity ?? "none"], cell: (row) => badge(row.severity ?? (row.instances ? "good" : "idle"), row.state) },
+      { title: "State", order: (row) => -rank[row.severity ?? "none"], cell: (row) => badge(...shownState(row)) },
       { title: "Active", class: "active", order: (row) => row.active, cell: (row) => nameText(row.active) },
-      { title: "Instances", label: "connected", class: "number", order: (row) => row.instances, cell: (row) => count(row.instances) },
+      { title: "Instances", label: "connected", class: "number connected", order: (row) => row.instances, cell: (row) => count(row.instances) },
       { title: "Calls/s", label: "calls/s", class: "number", order: (row) => figuresOf(row)?.calls ?? 0, cell: (row) => callCells(figuresOf(row))[0] },
       { title: "Errors", label: "errors", class: "number", order: errorShare, cell: (row) => errors(figuresOf(row)) },
       { title: "p99", label: "p99", class: "number", order: (row) => figuresOf(row)?.p99 ?? 0, cell: (row) => callCells(figuresOf(row))[2] },
@@ -79,15 +79,10 @@ export function overview() {
   const drawServices = throttled(() => {
     rows = collectRows();
     services.show(rows);
+    services.node.hidden = !store.services && !rows.length;
     patch(undeclared, otherProcedures(rows.length));
-    drawVerdict();
   });
   const drawRouters = throttled(routers.show, 1000);
-
-  function drawVerdict() {
-    const cluster = store.cluster;
-    patch(verdict, cluster && !stale() ? [healthHeadline(cluster, rows)] : []);
-  }
 
   return {
     node,
@@ -95,10 +90,12 @@ export function overview() {
       const figuresExpired = hasFigures && stale();
       if (figuresExpired) hasFigures = false;
       if (changed.services || changed.procedures || figuresExpired) drawServices();
+      if (serving() !== drawnServing) services.show(rows); // at once, so that no row contradicts the headline
+      drawnServing = serving();
       if (changed.cluster || changed.history) incidents.show(incidentsOf());
       if (changed.cluster) {
         const known = store.live ? store.cluster : null;
-        drawVerdict();
+        patch(verdict, known ? [headline(known.headline)] : []);
         patch(problems, cards(known?.problems ?? [], true));
         patch(notices, cards(known?.notices ?? [], true));
         patch(undeclared, otherProcedures(rows.length));
@@ -128,7 +125,6 @@ function collectRows() {
     state: service.state,
     active: activeText(service.invoke, service.instances, service.holder),
     instances: service.instances,
-    awaitsLease: service.awaitsLease,
   }));
   /** @type {Row[]} */
   const single = [];
@@ -146,7 +142,6 @@ function collectRows() {
       state: procedure.note ?? (callees.length ? "healthy" : absence),
       active: activeText(invoke, callees.length, active && briefNameOf(active)),
       instances: callees.length,
-      awaitsLease: procedure.awaitsLease,
     });
   }
   single.sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -173,56 +168,4 @@ function otherProcedures(listed) {
   const link = el("a", { href: "#/procedures" }, plural(others, "procedure"));
   const advice = listed ? "" : "No WampService is declared. Declare one to see its health, latency and history here. ";
   return others ? [advice, link, others === 1 ? " is not declared." : " are not declared."] : [advice];
-}
-
-/**
- * allServed returns the sentence which states that every service is served.
- * @param {Row[]} rows
- */
-function allServed(rows) {
-  if (rows.length === 0) return "";
-  if (rows.length === 1) return `${rows[0].name} is served.`;
-  if (rows.length === 2) return "Both services are served.";
-  return `All ${count(rows.length)} services are served.`;
-}
-
-/**
- * namesOf returns the names of rows as "a", "a and b", or "a, b and 3 more".
- * @param {Row[]} rows
- */
-function namesOf(rows) {
-  const names = rows.slice(0, 2).map((row) => row.name).join(rows.length === 2 ? " and " : ", ");
-  return rows.length > 2 ? `${names} and ${count(rows.length - 2)} more` : names;
-}
-
-/**
- * healthHeadline returns the headline that summarizes the cluster's current health.
- * @param {ClusterView} cluster
- * @param {Row[]} rows
- */
-function healthHeadline(cluster, rows) {
-  const ready = cluster.routers.filter((router) => router.state === "ready").length;
-  const routers = `${ready} of ${plural(cluster.replicas, "router")} ${ready === 1 ? "is" : "are"} ready.`;
-  const failing = rows.filter((row) => row.severity === "error");
-  const waiting = rows.filter((row) => row.awaitsLease);
-  const problems = cluster.problems.length;
-  const attention = problems ? `${plural(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention.` : "";
-  const served = rows.some((row) => row.state === "no callee") ? "" : allServed(rows);
-  /**
-   * @param {string} kind
-   * @param {string} headline
-   * @param {string[]} rest
-   */
-  const line = (kind, headline, ...rest) => el("p", { class: `verdict ${kind}` }, el("strong", null, headline), " ", el("span", null, rest.filter(Boolean).join(" ")));
-
-  if (failing.length) return line("error", `${namesOf(failing)} ${failing.length === 1 ? "is" : "are"} failing.`, attention, routers);
-  if (cluster.problems.some((problem) => problem.severity === "error")) return line("error", attention, routers);
-  if (waiting.length) return line("warning", `Calls of ${namesOf(waiting)} wait for the lease of the previous instance.`, attention, routers);
-  if (connecting()) return line("idle", "Reading the routers…");
-  if (!cluster.loaded || !store.services) return line(problems ? "warning" : "idle", attention || "Reading the routers…", routers);
-  if (problems || ready < cluster.replicas || rows.some((row) => row.severity)) {
-    return served ? line("warning", served, attention, routers) : line("warning", attention || routers, attention && routers);
-  }
-  const notices = cluster.notices.length ? `See ${plural(cluster.notices.length, "notice")} below.` : "";
-  return line("fine", "Nothing needs attention.", served, ready === 1 ? "1 router serves." : `${ready} routers act as one.`, notices);
 }

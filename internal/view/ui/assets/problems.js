@@ -1,6 +1,7 @@
 // Renders status badges, cards that describe problems, and commands with a Copy button.
 import { ago, el, plural, time } from "./dom.js";
 import { procedureAddress, serviceAddress } from "./addresses.js";
+import { serving } from "./store.js";
 
 const shownProblems = 3;
 const signs = { error: "✕", warning: "▲", risk: "◆", notice: "◇", good: "●", idle: "○" };
@@ -15,6 +16,23 @@ let copied = { line: "", button: "" };
  */
 export function badge(severity, text) {
   return el("span", { class: `badge ${severity}` }, el("span", { "aria-hidden": "true" }, signs[severity], " "), text);
+}
+
+/**
+ * shownState returns the badge's arguments for a service or procedure. Its own state counts only while the cluster is known to serve,
+ * except that a known problem stays visible while the rest is not known.
+ * @param {{severity?: Severity, state: string, instances: number}} own
+ * @returns {Parameters<typeof badge>}
+ */
+export function shownState({ severity, state, instances }) {
+  if (serving() === "NotServed") return ["error", "not served"];
+  if (severity) return [severity, state];
+  return serving() === "Served" ? [instances ? "good" : "idle", state] : ["idle", "not known"];
+}
+
+/** @param {Headline} line */
+export function headline({ kind, title, text, last }) {
+  return el("p", { class: `verdict ${kind}` }, el("strong", null, title, last && `, last at ${time(last)}.`), " ", el("span", null, text));
 }
 
 /**

@@ -3,7 +3,7 @@ import { ago, callCells, count, el, patch, plural } from "./dom.js";
 import { charts, followSeries, measures } from "./charts.js";
 import { incidentsOf, latestIncidents } from "./incidents.js";
 import { errors } from "./overview.js";
-import { badge, cards, command } from "./problems.js";
+import { badge, cards, command, shownState } from "./problems.js";
 import { procedureList } from "./procedures.js";
 import { briefNameOf, keyOf, sharesCalls, store } from "./store.js";
 import { table } from "./table.js";
@@ -64,11 +64,11 @@ export function serviceView([id]) {
     body.hidden = !service;
     const name = el("h2", null, id);
     if (!service) {
-      patch(title, [name, el("p", { class: "quiet" }, store.services ? "The routers serve no WampService with this name." : "")]);
+      patch(title, [name, el("p", { class: "quiet" }, store.services ? "The routers serve no WampService with this name." : "No router has listed the services.")]);
       return;
     }
     stopSeries ??= followSeries({ realm: service.realm, service: id }, (series) => graphs.show(series, incidentsOf({ service: id })));
-    patch(title, [name, badge(service.severity ?? (service.instances ? "good" : "idle"), service.state)]);
+    patch(title, [name, badge(...shownState(service))]);
     patch(facts, factsOf(service));
     const concerning = [...(store.cluster?.problems ?? []), ...(store.cluster?.notices ?? []), ...(store.cluster?.risks ?? [])]
       .filter((problem) => problem.service === id);

@@ -30,9 +30,9 @@ export const store = {
 };
 
 const keptEvents = 1000;
-// The server sends a message at least every 2 s. After silenceLimit without one, the page is not live. The stream is replaced
+// The server sends a message at least every second. After silenceLimit without one, the page is not live. The stream is replaced
 // only after reopenAfter, so that a large message can still arrive over a slow connection. All times are in ms.
-const silenceLimit = 6000;
+const silenceLimit = 3000;
 const reopenAfter = 30000;
 const retryAfter = 1000;
 const requestTimeout = 15000;
@@ -266,5 +266,5 @@ export const briefNameOf = (c) => c.instance || (!c.authid?.startsWith("anonymou
 // stale reports whether the displayed data is outdated, because the server or all routers are unreachable.
 export const stale = () => !!store.cluster && (!store.live || (store.cluster.loaded && !store.cluster.routers.some((r) => r.heard)));
 
-/** connecting reports whether the server is still waiting for some router's first answer, and knows of no problem. */
-export const connecting = () => !store.cluster?.problems.length && !!store.cluster?.routers.some((r) => r.state === "connecting");
+/** serving returns the server's verdict on the cluster, which holds only while the page is live. */
+export const serving = () => (store.live && store.cluster ? store.cluster.serving : "NotKnown");

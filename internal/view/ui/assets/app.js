@@ -126,6 +126,10 @@ connect((changed) => {
   if (view?.wanted && (changed.set || changed.procedures || changed.services)) watch(view.wanted());
 });
 
+// The header is sticky, so the browser must scroll a focused element to below it.
+const header = /** @type {HTMLElement} */ (document.querySelector("header"));
+new ResizeObserver(() => { document.documentElement.style.scrollPaddingTop = `${header.offsetHeight + 8}px`; }).observe(header);
+
 addEventListener("hashchange", openView);
 document.querySelector(".skip")?.addEventListener("click", (e) => {
   e.preventDefault(); // following the link would change the URL fragment, and thus the view

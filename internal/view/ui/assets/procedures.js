@@ -113,6 +113,7 @@ export function procedureList(service, wantedByView) {
 
   function filter() {
     if (chosen.text !== search.value || chosen.realm !== realm.value) limit = pageSize;
+    if (chosen.text !== search.value || chosen.problems !== problems.checked || (store.loaded && chosen.realm !== realm.value)) chosen.at = 0;
     Object.assign(chosen, { text: search.value, problems: problems.checked });
     if (store.loaded) chosen.realm = realm.value; // until then, the remembered realm is not among the options
     const words = chosen.text.toLowerCase().split(/\s+/).filter(Boolean);

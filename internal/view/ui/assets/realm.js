@@ -6,13 +6,15 @@ import { table } from "./table.js";
 
 const pollInterval = 2000;
 let lastRealm = ""; // the realm that was chosen last
+/** @type {string[] | undefined} holds the selector's realms from a choice until the next view takes over the selector's focus */
+let handedOver;
 
 /**
  * @param {string[]} path
  * @returns {View}
  */
 export function realmView([named]) {
-  const select = el("select", { "aria-label": "Realm", onchange: () => { location.hash = "#/realm/" + encodeURIComponent(select.value); } });
+  const select = el("select", { "aria-label": "Realm", onchange: choose });
   const search = searchField("Search sessions and topics", "Search principal, instance, address or topic", read);
   const statusLine = el("p", { class: "quiet", role: "status" });
   const sessions = sessionsTable();
@@ -21,6 +23,22 @@ export function realmView([named]) {
   const node = el("div", { class: "realm" }, el("div", { class: "tools" }, select, search), statusLine, tables);
   let timer = 0;
   let latestRequest = 0;
+
+  /** @param {string[]} realms */
+  const offer = (realms) => select.replaceChildren(...realms.map((r) => el("option", { value: r }, r)));
+  const offered = () => [...select.options].map((o) => o.value);
+
+  if (handedOver) {
+    offer(handedOver);
+    select.value = named;
+    queueMicrotask(() => select.focus()); // after the view has entered the document
+    handedOver = undefined;
+  }
+
+  function choose() {
+    handedOver = offered();
+    location.hash = "#/realm/" + encodeURIComponent(select.value);
+  }
 
   async function read() {
     clearTimeout(timer);
@@ -41,9 +59,7 @@ export function realmView([named]) {
     /** @type {{realms: string[]}} */
     const { realms } = await fetchJSON("realms", {});
     if (request !== latestRequest) return;
-    if (realms.join("\n") !== [...select.options].map((o) => o.value).join("\n")) {
-      select.replaceChildren(...realms.map((r) => el("option", { value: r }, r)));
-    }
+    if (realms.join("\n") !== offered().join("\n")) offer(realms);
     const realm = named || (realms.includes(lastRealm) ? lastRealm : realms[0]);
     select.value = realm;
     if (!realms.includes(realm)) {

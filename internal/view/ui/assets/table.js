@@ -24,9 +24,7 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
   let rows = [];
   let total = 0;
   const shown = remembered(`Rows of ${title}`, { limit: folded });
-  /** @type {Column<Row> | undefined} */
-  let sortedBy;
-  let reversed = false;
+  const sorting = remembered(`Order of ${title}`, { column: "", reversed: false });
 
   const size = el("span", { class: "total" });
   const filter = searchField(`Filter ${title.toLowerCase()}`, "Filter", draw);
@@ -42,18 +40,18 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
    * @param {Column<Row>} column
    */
   function sortBy(column) {
-    const again = sortedBy === column;
-    sortedBy = again && reversed ? undefined : column;
-    reversed = again && !reversed;
+    const again = sorting.column === column.title;
+    sorting.column = again && sorting.reversed ? "" : column.title;
+    sorting.reversed = again && !sorting.reversed;
     draw();
   }
 
   function matching() {
     const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
     const found = rows.filter((row) => words.every((word) => text?.(row).toLowerCase().includes(word)));
-    const order = sortedBy?.order;
+    const order = columns.find((column) => column.title === sorting.column)?.order;
     if (order) {
-      found.sort((a, b) => (reversed ? -1 : 1) * compare(order(a), order(b)));
+      found.sort((a, b) => (sorting.reversed ? -1 : 1) * compare(order(a), order(b)));
     }
     return found;
   }
@@ -75,8 +73,8 @@ export function table({ title, class: kind, columns, key, text, rowClass, folded
     patch(body, visible.map(drawRow));
     for (const [i, column] of columns.entries()) {
       const descending = rows.length > 0 && typeof column.order?.(rows[0]) === "number";
-      const direction = descending !== reversed ? "descending" : "ascending";
-      heads[i].ariaSort = column === sortedBy ? direction : null;
+      const direction = descending !== sorting.reversed ? "descending" : "ascending";
+      heads[i].ariaSort = column.title === sorting.column ? direction : null;
     }
     frame.hidden = !found.length;
     frame.classList.toggle("long", rows.length > maxRowsWithoutFilter);

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -195,6 +196,28 @@ func TestOutgoingWebhooks(t *testing.T) {
 		expect("", "com.example.gone", 200)
 		<-stopped
 	})
+}
+
+func TestNextOwnerOfARealmGetsNoQueuedWebhookEvent(t *testing.T) {
+	t.Parallel()
+	ofShop, ofLab := newHTTPBackend(t), newHTTPBackend(t)
+	owned := func(namespace string, b *httpBackend) string {
+		return loopbackEgress + strings.Replace(webhookRealm(b), "{name: shop}", "{name: shop, namespace: "+namespace+"}", 1)
+	}
+	served := suite.Serve(t, owned("shop", ofShop))
+	publish := func(arg string) {
+		must.Value(must.Value(served.Join("shop")).Publish("com.example.paid", nil, arg))
+	}
+	publish("sent")
+	publish("queued")
+	sent := ofShop.next()
+
+	served.Rewrite(owned("lab", ofLab))
+	sent.answer(http.StatusOK, "")
+	publish("sample")
+	if got := ofLab.next().body; !strings.Contains(got, "sample") {
+		t.Errorf("the next owner's webhook got %s, want its own event", got)
+	}
 }
 
 func TestStoppingRouterHandsOverWebhookEvents(t *testing.T) {

@@ -28,7 +28,7 @@ func (st *Set) DrainSessions(ctx context.Context) {
 	var working, idle []*handler
 	for _, h := range st.all() {
 		calls, invocations := h.dealer.OpenCalls()
-		if calls+invocations > 0 || h.hasJob.Load() || h.keepsState.Load() {
+		if calls+invocations > 0 || h.has(hasJob|keepsState) {
 			working = append(working, h)
 		} else {
 			idle = append(idle, h)

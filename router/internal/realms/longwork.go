@@ -56,7 +56,7 @@ func (l *leavingCallee) classifyInvocations() {
 	for _, id := range work.Ending {
 		l.endedByPolicy[id] = true
 	}
-	if h.hasJob.Load() {
+	if h.has(hasJob) {
 		l.endlessStreams = longcalls.EndlessStreams(work.Long, l.endlessAge)
 		l.reportDelays(work.Long)
 	}

@@ -107,7 +107,7 @@ func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 
 // stateDelaysDeparture reports whether the session must stay until its state is saved; see cluster.Node.DelaysDeparture.
 func (h *handler) stateDelaysDeparture(commit bool) bool {
-	return h.keepsState.Load() && h.set.Node.DelaysDeparture(h.session.ID, commit)
+	return h.has(keepsState) && h.set.Node.DelaysDeparture(h.session.ID, commit)
 }
 
 // withdrawRegistrations ends the registrations of a session right before its GOODBYE.

@@ -82,7 +82,12 @@ func (s *Service) runJobs(ctx context.Context, lease *Lease) {
 	defer func() { <-s.jobsRunning }()
 	s.candidacy.timeline.hurry()
 	running := map[*job]bool{}
-	returned := make(chan *job)
+	type outcome struct {
+		job    *job
+		failed bool
+	}
+	returned := make(chan outcome)
+	failed := false
 	for {
 		wait := time.Duration(math.MaxInt64)
 		for _, j := range s.jobs {
@@ -94,23 +99,24 @@ func (s *Service) runJobs(ctx context.Context, lease *Lease) {
 				continue
 			}
 			running[j] = true
-			go func() {
-				if failed := j.run(ctx, lease); failed {
-					s.client.jobFailed.Store(true)
-				}
-				returned <- j
-			}()
+			go func() { returned <- outcome{j, j.run(ctx, lease)} }()
 		}
 		if len(running) == 0 {
+			lease.endedByFailure = failed
 			return
+		}
+		if failed {
+			s.client.jobFailed.Store(true)
+			failed = false
 		}
 		var due <-chan time.Time
 		if wait != math.MaxInt64 {
 			due = time.After(wait)
 		}
 		select {
-		case j := <-returned:
-			delete(running, j)
+		case ended := <-returned:
+			delete(running, ended.job)
+			failed = ended.failed
 		case <-due:
 		}
 	}

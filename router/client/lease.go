@@ -29,6 +29,8 @@ type Lease struct {
 	Term uint64
 
 	heldCtx context.Context
+	// endedByFailure is true if the last job that ran under the lease has failed.
+	endedByFailure bool
 }
 
 // Context returns a context that ends only when the lease is lost. Use it for a step that should be
@@ -153,7 +155,10 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	if first.Held {
 		release := r.c.leaseToken.hold(first.Term)
 		if !first.Release && time.Now().Before(first.until) {
-			r.runJob(ctx, s, first, job)
+			if failed := r.runJob(ctx, s, first, job); failed {
+				// Leave this report to the release. A renewal that is being canceled could take it, and never be sent.
+				r.c.jobFailed.Store(true)
+			}
 		}
 		release()
 	}
@@ -169,8 +174,8 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 }
 
 // runJob runs job and renews the lease until job returns. No renewal is sent after runJob has returned, because a renewal
-// after the release would acquire the lease again.
-func (r *Registration) runJob(ctx context.Context, s *session, first leaseGrant, job func(context.Context, *Lease)) {
+// after the release would acquire the lease again. It reports whether the last job of a Service has failed.
+func (r *Registration) runJob(ctx context.Context, s *session, first leaseGrant, job func(context.Context, *Lease)) (failed bool) {
 	valid, lose := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(s.ctx, lose)()
 	expiry := time.AfterFunc(time.Until(first.until), lose)
@@ -196,7 +201,9 @@ func (r *Registration) runJob(ctx context.Context, s *session, first leaseGrant,
 	})
 	// Stop the renewals before renewals.Wait runs, even if job panics.
 	defer lose()
-	job(wanted, &Lease{Term: first.Term, heldCtx: valid})
+	lease := &Lease{Term: first.Term, heldCtx: valid}
+	job(wanted, lease)
+	return lease.endedByFailure
 }
 
 // requestLease acquires or renews the lease. It is a long poll: the router answers when the lease's state changes, or after

@@ -44,7 +44,9 @@ func withMajorityLoad(faults simFaults, uris ...string) simOption {
 }
 
 func runReplacedCallees(t *testing.T, seed uint64, options ...simOption) *simCluster {
-	return runCalls(t, seed, append(options, withMajorityLoad(simFaults{replace: 700 * time.Millisecond}, "sim.single.a", "sim.single.b", "sim.last"))...)
+	load := withMajorityLoad(simFaults{replace: 700 * time.Millisecond}, "sim.single.a", "sim.single.b")
+	lastingCallees := func(w *simCluster) { w.endEvery = 3 * time.Second } // a callee must outlast the return of its router
+	return runCalls(t, seed, append(options, load, lastingCallees)...)
 }
 
 // runLostLinks mixes routers that are killed with routers that only lose their links.

@@ -32,8 +32,8 @@ type Exceptions struct {
 	// Redirected reports whether the call was first sent to a callee that had just left or become busy, and the later call had left by the
 	// time at which it was returned.
 	Redirected func(inv *Invocation, later *Call) bool
-	// OrderGivenUp reports whether a router was lost, or a callee did not read, for longer than routers hold a message back.
-	OrderGivenUp func(inv *Invocation) bool
+	// OrderGivenUp reports whether a router was lost, or a callee did not read, for longer than routers hold the later call back.
+	OrderGivenUp func(inv *Invocation, later *Call) bool
 	// Waited reports whether the call waited in the queue of its procedure, which calls of other procedures and keys can pass.
 	Waited func(inv *Invocation, later *Call) bool
 }

@@ -239,7 +239,7 @@ var brokenHistories = []struct {
 	{"calls that waited in one queue are swapped", "P7 order", func(s *scenario) {
 		s.Waited = alwaysFor
 		swapped(s)
-	}, func(s *scenario) { s.OrderGivenUp = always }},
+	}, func(s *scenario) { s.OrderGivenUp = func(*Invocation, *Call) bool { return true } }},
 	{"calls of two procedures of a callee are swapped", "P7 order", func(s *scenario) {
 		r := s.callee()
 		first := s.call()

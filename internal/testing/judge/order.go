@@ -39,7 +39,7 @@ func (j *Judge) CheckOrder(inv *Invocation) {
 	if later == nil && inv.overtakenAtCallee != nil && !appliesTo(j.Waited, inv, inv.overtakenAtCallee) {
 		later = inv.overtakenAtCallee
 	}
-	if later == nil || j.sentAgain(inv) || appliesTo(j.Redirected, inv, later) || applies(j.OrderGivenUp, inv) {
+	if later == nil || j.sentAgain(inv) || appliesTo(j.Redirected, inv, later) || appliesTo(j.OrderGivenUp, inv, later) {
 		return
 	}
 	j.failf("P7", "order", "%v; arrived behind %v", inv.Call, later)

@@ -57,7 +57,13 @@ func (w *simCluster) newJudge() *judge.Judge {
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool {
 			return w.wasRedirected(invocationOf(inv), callOf(later))
 		},
-		OrderGivenUp: func(inv *judge.Invocation) bool { return w.mayBeOutOfOrder(callOf(inv.Call)) },
+		OrderGivenUp: func(inv *judge.Invocation, later *judge.Call) bool {
+			call := callOf(inv.Call)
+			if callee := invocationOf(inv).callee; call.wentOnlyTo(callee) && callOf(later).wentOnlyTo(callee) {
+				return call.isOverForCaller()
+			}
+			return w.mayBeOutOfOrder(call)
+		},
 		Waited: func(inv *judge.Invocation, later *judge.Call) bool {
 			return w.mayBeOvertaken(invocationOf(inv), callOf(later))
 		},

@@ -57,8 +57,9 @@ func (r *run) newJudge() *judge.Judge {
 		},
 		NoRoute:    func(c *judge.Call) bool { return r.addresseeLeaves(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
-		OrderGivenUp: func(inv *judge.Invocation) bool {
-			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
+		OrderGivenUp: func(inv *judge.Invocation, later *judge.Call) bool {
+			onOnePath := r.hasOnePath(callOf(inv.Call).procedure) && r.hasOnePath(callOf(later).procedure)
+			return !onOnePath && r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
 		Waited: func(inv *judge.Invocation, later *judge.Call) bool {
 			return r.mayStillWait(callOf(inv.Call), callOf(later))

@@ -16,7 +16,7 @@ const (
 // inMinority reports whether the replica of a session may have known itself to be in a minority within a span.
 func (r *run) inMinority(s *session, when span) bool {
 	return !r.allSides && slices.ContainsFunc(r.outages, func(o *outage) bool {
-		cutOff := (o.kind == pause || o.kind == split) && (o.replica == s.at || r.thirdIsKilled(s.at, o.replica, when))
+		cutOff := (o.kind == pause || o.kind == split && !o.oneLink) && (o.replica == s.at || r.thirdIsKilled(s.at, o.replica, when))
 		return cutOff && span{o.from + minorityAfter, o.to}.overlaps(when)
 	})
 }

@@ -11,6 +11,8 @@ func (r *run) mayStillWait(earlier, later *call) bool {
 	switch {
 	case earlier.procedure.concurrency > 0, inv.callee.stalls.overlaps(span{earlier.life.from, inv.life.from}.widen(slack)):
 		return true
+	case r.during(span{earlier.life.from, inv.life.from}, pause, split) && !waitedForSameRouter(earlier, later):
+		return true
 	case r.draining(inv.callee, between):
 		return true // a stopping router pauses its callees, and returns the calls that are on their way to them
 	case r.hadOtherCallee(inv, between), r.hadOtherCallee(overtaking, between):
@@ -24,6 +26,18 @@ func (r *run) mayStillWait(earlier, later *call) bool {
 	}
 	return inv.registration.life.from >= later.life.from
 }
+
+// waitedForSameRouter reports whether the later call has waited too, and an outage holds up both calls alike, so that its end releases
+// them together.
+func waitedForSameRouter(earlier, later *call) bool {
+	a, b := earlier.procedure, later.procedure
+	waited := later.invocations[0].life.from - later.life.from
+	return a.invoke == b.invoke && !a.failover && !b.failover && waited > slack
+}
+
+// hasOnePath reports whether the calls of a procedure pass no router that chooses their callee, and can have gone to only one callee.
+// No outage excuses a wrong order of such calls.
+func (r *run) hasOnePath(p *procedure) bool { return !p.shared() && len(r.calleesOf(p)) == 1 }
 
 // hadOtherCallee reports whether routers may have known another callee of an invocation's procedure within a span.
 func (r *run) hadOtherCallee(inv *invocation, when span) bool {

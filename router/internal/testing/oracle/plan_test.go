@@ -124,6 +124,8 @@ type fault struct {
 	lasts   time.Duration
 	// script, if it is not nil, injects and ends a variant of the fault.
 	script func()
+	// oneLink limits a split to the link to the next replica, which the third one can relay.
+	oneLink bool
 }
 
 // shared reports whether the procedure's policy spreads calls over all callees.

@@ -235,7 +235,7 @@ func (r *run) inject(faults []fault) {
 			time.Sleep(f.lasts)
 			c.Resume(f.replica)
 		case f.kind == split:
-			c.Split(f.replica)
+			r.split(f)
 			time.Sleep(f.lasts)
 			c.Heal()
 		}

@@ -29,6 +29,14 @@ func (n *Node) Members() []string {
 	return names
 }
 
+// Size returns the number of routers that this one knows, including itself. It takes no lock.
+func (n *Node) Size() (routers int) {
+	for range n.table.Members.Range {
+		routers++
+	}
+	return routers
+}
+
 // ListHash returns a hash of all registrations in the cluster. It is equal on all replicas once all changes have been
 // replicated.
 func (n *Node) ListHash() string {

@@ -33,6 +33,8 @@ type Config struct {
 	Origins []string // the origins of the web pages that may connect
 	// AwaitJoined blocks until the router has joined the cluster, or has given up waiting for that.
 	AwaitJoined func(context.Context)
+	// Routers returns the number of routers in the cluster, which share the authenticators.
+	Routers func() int
 
 	AuthenticatorWait time.Duration
 	PromptRefusals    bool
@@ -56,7 +58,7 @@ type Gate struct {
 
 // New returns a Gate. Delays of failed authentications end with ctx.
 func New(ctx context.Context, cfg Config) *Gate {
-	return &Gate{Config: cfg, ctx: ctx, failedLogins: newFailedLogins()}
+	return &Gate{Config: cfg, ctx: ctx, failedLogins: newFailedLogins(), authenticators: opencalls.Limits{Routers: cfg.Routers}}
 }
 
 // Join implements session.Router.

@@ -132,7 +132,7 @@ type principalKey struct{ realm, authID string }
 // New returns an empty Set, whose background work ends with ctx.
 func New(ctx context.Context, cfg Config) *Set {
 	r := &Set{Config: cfg, ctx: ctx, handlers: map[wamp.ID]*handler{}, perPrincipal: map[principalKey]int{}}
-	r.Authorizers = access.NewAuthorizers(procedureCaller{r}, cfg.Log.Logger)
+	r.Authorizers = access.NewAuthorizers(procedureCaller{r}, func() int { return r.Node.Size() }, cfg.Log.Logger)
 	r.logouts.init()
 	r.calleeLiveness.monitor = liveness.NewMonitor()
 	return r

@@ -1,6 +1,7 @@
 package opencalls
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -54,6 +55,8 @@ type scenario struct {
 	// burst is the number of healthy clients that come at burstAt.
 	burst   int
 	burstAt time.Duration
+	// crowds are further healthy clients, which come to chosen routers.
+	crowds []crowd
 	// every is the interval at which further healthy clients arrive, one at a time. Zero means that none do.
 	every time.Duration
 	// failing is the number of clients that arrive at failingAt and are never admitted. refusal is how long the procedure takes to
@@ -65,6 +68,12 @@ type scenario struct {
 	stallAt, stall time.Duration
 	// lasts is when new clients stop arriving and failing clients stop retrying. deadline is when healthy clients give up.
 	lasts, deadline time.Duration
+}
+
+// crowd is a number of healthy clients that come to one router at once.
+type crowd struct {
+	router, size int
+	at           time.Duration
 }
 
 func (s scenario) String() string {
@@ -117,8 +126,11 @@ func simulate(t *testing.T, s scenario) outcome {
 		sim.start = time.Now()
 		var clients sync.WaitGroup
 		routers := make([]Limits, 1+s.otherRouters)
+		for i := range routers {
+			routers[i].Routers = func() int { return len(routers) }
+		}
 		come := func(at time.Duration, v simulatedClient) {
-			v.limits = &routers[sim.healthy%len(routers)]
+			v.limits = cmp.Or(v.limits, &routers[sim.healthy%len(routers)])
 			v.id = strconv.Itoa(sim.healthy) + "/" + strconv.FormatUint(sim.random.Uint64(), 36)
 			at += sim.jitter()
 			if v.healthy {
@@ -135,6 +147,11 @@ func simulate(t *testing.T, s scenario) outcome {
 		}
 		for range s.burst {
 			come(s.burstAt, simulatedClient{healthy: true, cached: s.inCache > 0 && sim.random.Float64() < s.inCache, losesNext: s.losesFirst})
+		}
+		for _, c := range s.crowds {
+			for range c.size {
+				come(c.at, simulatedClient{healthy: true, limits: &routers[c.router]})
+			}
 		}
 		for at := s.every; s.every > 0 && at < s.lasts; at += s.every {
 			come(at, simulatedClient{healthy: true})

@@ -9,6 +9,9 @@
 // be refused late, but they no longer count against the limit. The other open calls are the backlog. Each answer to a call
 // of the backlog measures how fast the procedure starts calls, and adjusts the limit (window.go).
 //
+// The calls of all routers add up in the procedure's queue, and no router sees the others' calls. So each router keeps to its share
+// of that queue. What it has learned while it was the only caller does not outlast that burst.
+//
 // If all calls that the limit allows hang, there is no answer to measure. The router then makes single calls beyond the
 // limit, called probes. It also remembers the clients or requests (Call.Subject) that got no answer, and sends the calls for
 // others first (queue.go). Retries are never used as probes, so retrying clients cannot keep a procedure overloaded.
@@ -61,6 +64,9 @@ type Call struct {
 // Limits keeps an adaptive limit of open calls for each procedure. The zero value is ready to use. It is safe for concurrent
 // use.
 type Limits struct {
+	// Routers returns the number of routers in the cluster, including this one. If it is nil, the router is alone.
+	Routers func() int
+
 	// mu is taken before the lock of a procedure.
 	mu     sync.Mutex
 	byName map[procedureKey]*procedure
@@ -86,6 +92,10 @@ func (l *Limits) Begin(ctx context.Context, c Call) (end func(answered bool), er
 // enter admits or queues r at the procedure n, whose state it creates if needed. It reports whether the call may be made at
 // once.
 func (l *Limits) enter(n procedureKey, r *request) (*procedure, bool) {
+	routers := 1
+	if l.Routers != nil {
+		routers = l.Routers()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.byName[n]
@@ -94,10 +104,10 @@ func (l *Limits) enter(n procedureKey, r *request) (*procedure, bool) {
 			l.byName = map[procedureKey]*procedure{}
 		}
 		maps.DeleteFunc(l.byName, func(_ procedureKey, other *procedure) bool { return other.isUnused() })
-		p = newProcedure()
+		p = newProcedure(routers)
 		l.byName[n] = p
 	}
-	return p, p.admitOrQueue(r)
+	return p, p.admitOrQueue(r, routers)
 }
 
 func wait(ctx context.Context, c *Call, p *procedure, r *request) error {

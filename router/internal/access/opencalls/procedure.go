@@ -33,8 +33,8 @@ type procedure struct {
 	probeTimer *time.Timer
 }
 
-func newProcedure() *procedure {
-	return &procedure{window: adaptiveLimit{limit: initialLimit}, bySubject: map[uint64]int{}}
+func newProcedure(routers int) *procedure {
+	return &procedure{window: newAdaptiveLimit(routers), bySubject: map[uint64]int{}}
 }
 
 // isUnused reports whether the procedure has had no call for measurementTTL.
@@ -44,8 +44,8 @@ func (p *procedure) isUnused() bool {
 	return p.requests == 0 && time.Since(p.lastEnd) > measurementTTL
 }
 
-// admitOrQueue admits r and returns true if the limits allow it. Otherwise it queues r.
-func (p *procedure) admitOrQueue(r *request) bool {
+// admitOrQueue admits r and returns true if the limits allow it. Otherwise it queues r. routers is the size of the cluster.
+func (p *procedure) admitOrQueue(r *request, routers int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
@@ -54,9 +54,14 @@ func (p *procedure) admitOrQueue(r *request) bool {
 		r.subject = r.proofHash
 	}
 	p.bySubject[r.subjectHash]++
+	p.window.routers = routers
 	if p.backlog.Len() == 0 {
 		p.quietSince = now
+		p.window.fastest = 0
 		p.window.expire(now)
+	}
+	if p.waiting.len() == 0 {
+		p.window.releaseUnused(p.backlog.Len())
 	}
 	r.retry = p.waiting.unanswered.has(r.subject)
 	if p.backlog.Len() < p.window.size() && (!r.retry || p.retryLimiter.admitsRetry(now)) {

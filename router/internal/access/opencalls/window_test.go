@@ -8,7 +8,7 @@ import (
 // The calls that are open at a timeout were made under the old limit, so their late answers say nothing about the new limit.
 func TestOneOverloadLowersTheLimitOnce(t *testing.T) {
 	now := time.Now()
-	limit := adaptiveLimit{limit: 100}
+	limit := adaptiveLimit{routers: 1, limit: 100}
 	timely := measurement{position: 16, took: 2 * time.Second}
 	late := measurement{position: 100, took: 4 * time.Second}
 	limit.measure(timely, now)

@@ -18,7 +18,7 @@ func (plainCallee) Continue(*calls.Delivery) error { return nil }
 
 func (plainCallee) Interrupt(*calls.Interruption) bool { return false }
 
-func (plainCallee) Release(wamp.ID, calls.Caller) {}
+func (plainCallee) Release(wamp.ID, uint64) func() { return nil }
 
 func (silentHost) Meta(*control.MetaEvent) {}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -42,10 +43,11 @@ func (r *Realm) Reroute(d *calls.Delivery) {
 	r.node.calls.Reroute(r.name, d)
 }
 
-// Return routes a call again that waited for a local callee that is leaving. The callee has not received the call, so any
-// other callee may get it. d must not point into buffers that are reused.
-func (r *Realm) Return(d *calls.Delivery) {
-	r.node.calls.Return(r.name, d)
+// Return routes the calls again that a local callee has parked, because it has left (waiting.Gone) or is paused (waiting.Paused).
+// The callee has received none of them, so any other callee may get them. It must pass all parked calls of a registration, and
+// accept no call for it until Return returns. The deliveries must not point into buffers that are reused.
+func (r *Realm) Return(parked []*calls.Delivery, why waiting.Reason) {
+	r.node.calls.Return(r.name, parked, why)
 }
 
 // Retry routes a call of an idempotent procedure again, after its callee was lost (Answer.Lost). It never blocks and may be

@@ -132,6 +132,9 @@ func (cl *calleeSide) deliver(d *calls.Delivery, payload wamp.Payload) error {
 	if cl.sessionEnded || cl.quiescing || reg == nil {
 		return calls.ErrGone
 	}
+	if reg.returning {
+		return waiting.ErrPaused
+	}
 	if reg.paused || reg == cl.pausedForHandover() {
 		c, ok := d.Caller.(*call)
 		if !ok || c.client.connection != cl.connection {

@@ -138,7 +138,7 @@ func TestEarlyCallOfAnOlderRegistrationStaysBehindACallThatABurstHolds(t *testin
 		early.Early = true
 		must.Succeed(t, f.callee.Deliver(early))
 		f.deliver("slow", "quick")
-		f.callee.Release(early.Registration, early.Caller)
+		f.callee.Release(early.Registration, early.Ticket)
 		f.confirm("slow")
 		f.expectInvoked("slow", "quick", "old")
 	})

@@ -20,7 +20,7 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	}
 	reg.notifyOnFreeCapacity = true
 	switch {
-	case reg.paused, reg == cl.pausedForHandover():
+	case reg.paused, reg.returning, reg == cl.pausedForHandover():
 		return 0, waiting.ErrPaused
 	case reg.freeCapacity() <= 0:
 		return 0, calls.ErrLimit

@@ -114,6 +114,7 @@ func (cl *calleeSide) enqueue(reg *registration, d *calls.Delivery) error {
 		return err
 	}
 	call.Must = true
+	call.Park()
 	w := &queuedCall{delivery: cloneDelivery(&call), memory: reserved, role: string(d.Role), rules: cl.session.Access.Load(), outOfOrder: d.Early}
 	role := d.Caller.Role()
 	if role != nil {
@@ -143,8 +144,8 @@ func (cl *calleeSide) countQueued(reg *registration, calls, bytes int) {
 	}
 }
 
-// dispatch sends queued calls to the callee as far as the concurrency limit allows. Calls that cannot be sent are answered
-// later, when calleeSide.unlock releases mu. Called with mu held.
+// dispatch sends queued calls to the callee as far as the concurrency limit allows. Calls that cannot be sent are answered or
+// returned later, when calleeSide.unlock releases mu. Called with mu held.
 func (cl *calleeSide) dispatch(reg *registration) {
 	// If the session has ended, Leave returns its queued calls to the cluster.
 	for reg.confirmed && !reg.busy() && cl.session.Open() {
@@ -168,12 +169,15 @@ func (cl *calleeSide) dispatch(reg *registration) {
 		if err == nil {
 			err = cl.invokeQueuedChunks(w)
 		}
-		if err != nil {
+		switch {
+		case err == nil:
+			w.memory.release()
+		case isRefusal(err):
 			after := cl.ensureAfterUnlock()
 			after.failedDeliveries = append(after.failedDeliveries, failedDelivery{w, err})
-			continue
+		default:
+			cl.abandonQueue(reg, w, err)
 		}
-		w.memory.release()
 	}
 }
 
@@ -224,12 +228,12 @@ func (r *registration) popWritableCall() *queuedCall {
 
 // Release lets a queued call proceed that was held back until its caller's earlier calls had arrived. It implements
 // calls.Callee.
-func (cl *calleeSide) Release(registration wamp.ID, caller calls.Caller) {
+func (cl *calleeSide) Release(registration wamp.ID, ticket uint64) (deferred func()) {
 	cl.mu.Lock()
 	reg := cl.registrations[registration]
 	if reg != nil {
 		for at, w := range reg.queue {
-			if w.outOfOrder && calls.SameCall(w.delivery.Caller, caller) {
+			if w.outOfOrder && w.delivery.Ticket == ticket {
 				w.outOfOrder = false
 				if cl.mustAwaitTurn(reg) || cl.wouldOvertakeBurst(reg) {
 					cl.awaitTurn(reg, w)
@@ -246,10 +250,10 @@ func (cl *calleeSide) Release(registration wamp.ID, caller calls.Caller) {
 	after := cl.afterUnlock.take()
 	cl.mu.Unlock()
 	// The cluster must be notified only if a queued call could not be written to the callee. Otherwise no call has ended.
-	if len(after.failedDeliveries) > 0 {
-		// Use a new goroutine: the cluster calls Release with locks held, and needs them to take a call back.
-		go cl.finishDeferred(nil, after)
+	if len(after.failedDeliveries)+len(after.abandoned) == 0 {
+		return nil
 	}
+	return func() { cl.finishDeferred(nil, after) }
 }
 
 // takeQueue empties the queue of a registration that ends, and returns its calls. Called with mu

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/collections"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -36,7 +37,7 @@ func (cl *calleeSide) GoodbyeSent() {
 	lost, queued := cl.takeAllCalls()
 	cl.mu.Unlock()
 	cl.answerLost(lost, nil, "")
-	cl.returnCalls(queued)
+	cl.returnCalls(queued, waiting.Gone)
 }
 
 // takeAllCalls removes all invocations and queued calls. It returns the callers of the invocations, and the queued calls.

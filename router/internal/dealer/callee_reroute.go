@@ -84,19 +84,3 @@ func (cl *calleeSide) reroute(k *deliveryCopy) {
 	cl.dealer.realm.Reroute(&k.delivery)
 	k.memory.release()
 }
-
-// returnCalls passes undelivered calls back to the cluster, which can send them to another callee. Progressive calls are
-// canceled instead, since their later messages may be in transit to this callee.
-func (cl *calleeSide) returnCalls(queue []*queuedCall) {
-	for _, w := range queue {
-		cl.detach(&w.delivery)
-		switch {
-		case !w.delivery.Caller.Open():
-		case w.delivery.Flags&calls.Progress != 0:
-			w.delivery.Caller.Answer(failure(wamp.ErrCanceled, "the callee's session ended before the call was delivered"))
-		default:
-			cl.dealer.realm.Return(&w.delivery)
-		}
-		w.memory.release()
-	}
-}

@@ -1,6 +1,7 @@
 package dealer
 
 import (
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -42,5 +43,5 @@ func (cl *calleeSide) finishRevoke(registration wamp.ID, reason string) {
 		_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Dict: w.Dict()})
 	}
 	cl.mu.Unlock()
-	cl.returnCalls(back)
+	cl.returnCalls(back, waiting.Gone)
 }

@@ -10,7 +10,8 @@ import (
 // with calleeSide.unlock, which does the work.
 type afterUnlock struct {
 	loadChanged      []wamp.ID        // registrations whose change of load must be reported to the cluster
-	failedDeliveries []failedDelivery // queued calls whose INVOCATION could not be written
+	failedDeliveries []failedDelivery // queued calls whose callers get an error
+	abandoned        []abandonedQueue // queued calls that go back to the cluster
 }
 
 // take returns the pending work and clears it. a may be nil.
@@ -40,7 +41,7 @@ func (cl *calleeSide) noteLoadChange(reg *registration) {
 	}
 }
 
-// unlock releases mu. It then reports changes of load to the cluster, and answers the queued calls that could not be
+// unlock releases mu. It then reports changes of load to the cluster, and answers or returns the queued calls that could not be
 // written. via is the connection on which the current message arrived, or nil.
 func (cl *calleeSide) unlock(via *backlog.Via) {
 	after := cl.afterUnlock.take()
@@ -53,25 +54,17 @@ func (cl *calleeSide) finishDeferred(via *backlog.Via, after afterUnlock) {
 	for _, id := range after.loadChanged {
 		cl.dealer.realm.Ended(via, id, cl.session.ID)
 	}
-	cl.refuseDeliveries(after.failedDeliveries)
+	for _, failed := range after.failedDeliveries {
+		cl.refuseDelivery(failed.call.delivery.Caller, failed.err)
+		failed.call.memory.release()
+	}
+	for _, q := range after.abandoned {
+		cl.returnQueue(q)
+	}
 }
 
-// failedDelivery is a queued call whose INVOCATION could not be written to the callee's connection.
+// failedDelivery is a queued call that this callee can never accept.
 type failedDelivery struct {
 	call *queuedCall
 	err  error
-}
-
-// refuseDeliveries answers the callers of queued calls whose INVOCATION could not be written. It is called without mu,
-// because the answers go to other sessions. Calls that failed because the callee's connection is closed are returned to the
-// cluster instead.
-func (cl *calleeSide) refuseDeliveries(calls []failedDelivery) {
-	for _, u := range calls {
-		if isRefusal(u.err) {
-			cl.refuseDelivery(u.call.delivery.Caller, u.err)
-			u.call.memory.release()
-		} else {
-			cl.returnCalls([]*queuedCall{u.call})
-		}
-	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 )
 
@@ -84,7 +85,7 @@ func (cl *Client) Leave() {
 	cl.uris.Close()
 	cl.mu.Unlock()
 	cl.answerLost(lost, suspect, why)
-	cl.returnCalls(queued)
+	cl.returnCalls(queued, waiting.Gone)
 	cl.endCallsOnLeave()
 	if cl.callsOpen.Load() > 0 {
 		// Wait for the answers to this session's calls that are still being converted to its serialization, since a call is

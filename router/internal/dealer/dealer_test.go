@@ -18,6 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -52,8 +53,13 @@ func (r *realm) Call(c *calls.Call) calls.Waiter                              { 
 func (r *realm) Continue(n uint64, c *calls.Call) calls.Waiter                { return r.more(n, c) }
 func (r *realm) Cancel(n uint64, i *calls.Interruption)                       { r.cancel(n, i) }
 func (r *realm) Reroute(d *calls.Delivery)                                    { r.reroute(d) }
-func (r *realm) Return(d *calls.Delivery)                                     { r.back(d) }
 func (r *realm) Retry(c *calls.Call, _ ...uint64)                             { r.again(c) }
+
+func (r *realm) Return(parked []*calls.Delivery, _ waiting.Reason) {
+	for _, d := range parked {
+		r.back(d)
+	}
+}
 
 func (r *realm) Registration(wamp.ID) (info registry.ProcedureInfo, ok bool) {
 	for _, session := range r.callees() {

@@ -37,7 +37,7 @@
 //     gives up early on a call that seems to crash or disconnect its callees (suspect.go). If the callee is frozen, it sends a
 //     duplicate to a second callee (caller_duplicate.go).
 //   - The queue in callee_concurrency.go holds accepted calls that arrived before REGISTERED, or that overtook an earlier
-//     call of the same caller (package ordering).
+//     call of the same caller (package ordering). callee_return.go passes them back if the callee cannot take them.
 //
 // Copies of calls are charged to the memory budget of their session (memory.go). The cluster makes the dealer wait, by
 // returning a calls.Waiter, only when there is no memory to copy a call. The dealer does not read the caller's connection

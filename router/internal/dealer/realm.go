@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -24,7 +25,7 @@ type Realm interface {
 	Continue(call uint64, c *calls.Call) calls.Waiter
 	Cancel(call uint64, i *calls.Interruption)
 	Reroute(d *calls.Delivery)
-	Return(d *calls.Delivery)
+	Return(parked []*calls.Delivery, why waiting.Reason)
 	Retry(c *calls.Call, except ...uint64)
 	Ended(via *backlog.Via, registration, session wamp.ID)
 	CallFailed(h *calls.CalleeHealth, period uint32, registration, session wamp.ID)

@@ -34,8 +34,9 @@ type Callee interface {
 	// limit, or 0 if it has none.
 	Load(registration wamp.ID) (open, limit int)
 	// Release writes the INVOCATION of a call that was held back until its caller's earlier calls had arrived
-	// (Delivery.Early). Like Deliver, it never blocks and must not call the cluster.
-	Release(registration wamp.ID, c Caller)
+	// (Delivery.Early). ticket is that of the delivery. Like Deliver, it never blocks and must not call the cluster. It returns
+	// nil, or the work that has to be done soon without locks.
+	Release(registration wamp.ID, ticket uint64) (deferred func())
 	// WaitRoom blocks until the outbound queue has room or the session is closed.
 	WaitRoom(ctx context.Context) error
 
@@ -180,7 +181,7 @@ type Delivery struct {
 	Flags   CallFlags
 	Timeout uint32
 	// Stamp identifies the callee's registration, and Tried those of the callees that have already declined the call. If
-	// this callee declines too, it passes the whole delivery to Realm.Reroute. If it leaves before it has received the call,
+	// this callee declines too, it passes the whole delivery to Realm.Reroute. If it has parked the call and cannot take it,
 	// it passes the delivery to Realm.Return.
 	Stamp uint64
 	Tried []uint64
@@ -194,8 +195,9 @@ type Delivery struct {
 	// Watched is true if the callee must record the call's outcome in a CalleeHealth, for outlier detection.
 	Watched bool
 	// Early is true if an earlier call of the same caller is still on its way to this router. The callee must hold this call
-	// back until Callee.Release.
-	Early bool
+	// back until Callee.Release names Ticket. A call that is returned and delivered again gets another ticket.
+	Early  bool
+	Ticket uint64
 
 	calls         *Router
 	procedure     *registry.Procedure

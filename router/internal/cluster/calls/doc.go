@@ -39,7 +39,7 @@
 // # Order
 //
 // Links keep the order of calls on one path. Package ordering keeps it across paths, and package waiting for calls
-// that wait or were refused (probes.go).
+// that wait or were refused (probes.go). Calls that a callee has parked and cannot take count as refused (parked.go).
 //
 // # Lost frames
 //

@@ -24,17 +24,18 @@ type Order struct {
 // arrived yet, the Callee holds the call until Callee.Release is called. number is the call's number at its caller's router,
 // or 0 if the call never left that router.
 func (rt *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers, number uint64) error {
-	origin := rt.self
-	c, ok := d.Caller.(*RemoteCaller)
-	if ok {
-		origin = c.callerRouter
-	}
-	return rt.ordering.Deliver(origin, behind, number, func(early bool) (release func(), err error) {
+	return rt.ordering.Deliver(rt.originOf(d), behind, number, func(early bool) (release func(), err error) {
 		if early {
-			d.Early = true
 			registration := d.Registration
-			caller := d.Caller
-			release = func() { to.Release(registration, caller) }
+			ticket := rt.lastNumber.Add(1)
+			d.Early = true
+			d.Ticket = ticket
+			release = func() {
+				deferred := to.Release(registration, ticket)
+				if deferred != nil {
+					rt.clock.AfterFunc(0, deferred)
+				}
+			}
 		}
 		return release, to.Deliver(d)
 	})

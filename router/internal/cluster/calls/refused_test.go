@@ -171,7 +171,7 @@ func (plainCallee) Continue(*Delivery) error { return nil }
 
 func (plainCallee) Interrupt(*Interruption) bool { return false }
 
-func (plainCallee) Release(wamp.ID, Caller) {}
+func (plainCallee) Release(wamp.ID, uint64) func() { return nil }
 
 // plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }

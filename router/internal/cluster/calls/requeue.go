@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call comes back to its caller's router in three ways: a router refuses it, a callee declines it or leaves before
-// receiving it, or an idempotent call is lost with its callee. In each case the call's content is combined with its record
+// A call comes back to its caller's router in three ways: a router refuses it, a callee declines it or returns it unseen
+// (parked.go), or an idempotent call is lost with its callee. In each case the call's content is combined with its record
 // again, and passed to realmQueues.requeue.
 
 // requeue puts a call that has come back into its queue. refusal is the zero value unless a router has refused
@@ -109,30 +109,34 @@ func (rt *Router) requeueRefused(via *backlog.Via, from *registry.Member, refuse
 
 // Reroute sends a call that its callee has declined to another callee. See cluster.Realm.Reroute.
 func (rt *Router) Reroute(realm string, d *Delivery) {
-	rt.returnToOrigin(realm, d, waiting.Unavailable)
-}
-
-// Return routes a call again whose callee has left before receiving it. See cluster.Realm.Return.
-func (rt *Router) Return(realm string, d *Delivery) { rt.returnToOrigin(realm, d, waiting.Gone) }
-
-// returnToOrigin returns a delivery to the router of its caller, which may be this one.
-func (rt *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
-	c, ok := d.Caller.(*RemoteCaller)
-	if ok {
-		c.forget()
-		request := wire.Request{
-			Number:    c.call,
-			Procedure: wire.Procedure{ID: d.Registration},
-			URI:       d.URI,
-			Flags:     uint8(d.Flags),
-			Timeout:   d.Timeout,
-			Details:   d.Details,
-			Payload:   d.Payload,
-			Skips:     wire.EncodeSkippedCallees(&registry.Skip{Tried: d.Tried}),
-		}
-		rt.reply(c.callerRouter, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
+	c, remote := d.Caller.(*RemoteCaller)
+	if remote {
+		rt.sendBack(c, d, waiting.Unavailable)
 		return
 	}
+	route := rt.routingOf(realm, d)
+	route.skip.Tried = append(route.skip.Tried, d.Stamp)
+	rt.requeue(route)
+}
+
+// sendBack returns a call that a local callee had accepted to the router of its caller.
+func (rt *Router) sendBack(c *RemoteCaller, d *Delivery, why waiting.Reason) {
+	c.forget()
+	request := wire.Request{
+		Number:    c.call,
+		Procedure: wire.Procedure{ID: d.Registration},
+		URI:       d.URI,
+		Flags:     uint8(d.Flags),
+		Timeout:   d.Timeout,
+		Details:   d.Details,
+		Payload:   d.Payload,
+		Skips:     wire.EncodeSkippedCallees(&registry.Skip{Tried: d.Tried}),
+	}
+	rt.reply(c.callerRouter, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
+}
+
+// routingOf returns the state for routing a local caller's call again that a local callee had accepted.
+func (rt *Router) routingOf(realm string, d *Delivery) *routing {
 	route := &routing{
 		callRecord:      d.record.withState(stateRouted),
 		mayExceedBudget: true,
@@ -148,10 +152,7 @@ func (rt *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) 
 	}
 	route.caller = d.Caller // d.record lacks the caller if the callee constructed d itself
 	route.realm = realm
-	if why == waiting.Unavailable {
-		route.skip.Tried = append(route.skip.Tried, d.Stamp)
-	}
-	rt.requeue(route)
+	return route
 }
 
 // onCalleeFrozen handles the report that a local caller's call is open at a frozen callee of another router.

@@ -28,7 +28,7 @@ func (plainCallee) Continue(*calls.Delivery) error { return nil }
 
 func (plainCallee) Interrupt(*calls.Interruption) bool { return false }
 
-func (plainCallee) Release(wamp.ID, calls.Caller) {}
+func (plainCallee) Release(wamp.ID, uint64) func() { return nil }
 
 // plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }

@@ -38,7 +38,7 @@ func (s *orderFixture) advance(d time.Duration) { s.run(s.now.Add(d)) }
 
 // register adds a callee of the procedure at a router.
 func (s *orderFixture) register(n *simNode, session wamp.ID) *orderedCallee {
-	callee := &orderedCallee{early: map[calls.Caller]byte{}}
+	callee := &orderedCallee{early: map[uint64]byte{}}
 	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: session}
 	n.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	return callee

@@ -170,21 +170,22 @@ func TestQueuedCallGetsItsFullHoldTimeAfterItsCalleeLeaves(t *testing.T) {
 // orderedCallee records the first byte of each call when the call may be invoked. It answers no call.
 type orderedCallee struct {
 	fullCallee
-	early map[calls.Caller]byte
+	early map[uint64]byte
 	got   []byte
 }
 
 func (c *orderedCallee) Deliver(d *calls.Delivery) error {
 	if d.Early {
-		c.early[d.Caller] = d.Payload.Args[0]
+		c.early[d.Ticket] = d.Payload.Args[0]
 	} else {
 		c.got = append(c.got, d.Payload.Args[0])
 	}
 	return nil
 }
 
-func (c *orderedCallee) Release(_ wamp.ID, caller calls.Caller) {
-	c.got = append(c.got, c.early[caller])
+func (c *orderedCallee) Release(_ wamp.ID, ticket uint64) func() {
+	c.got = append(c.got, c.early[ticket])
+	return nil
 }
 
 func TestResentCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
@@ -195,7 +196,7 @@ func TestResentCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 	ownerID := nodes[0].m.Table.Slots[registry.SlotOf(simID("x.rotate"))].Owner.Load().ID
 	others := slices.DeleteFunc(nodes, func(n *simNode) bool { return n.id == ownerID })
 	from := others[0]
-	callee := &orderedCallee{early: map[calls.Caller]byte{}}
+	callee := &orderedCallee{early: map[uint64]byte{}}
 	register := func(uri string, invoke registry.Policy, session wamp.ID) {
 		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
 		others[1].step(func(m *control.Machine) { registerCallee(m, k, invoke, callee, func(wamp.ID, error) {}) })

@@ -170,7 +170,7 @@ func (w *simCluster) wasRedirected(inv *simInvocation, later *simCall) bool {
 			return later.record.WasDeclined() && (inv.callee.ejectedBetween(call.begun, w.net.now) || inv.callee.silentBetween(call.begun, w.net.now))
 		}
 		switch back.Reason {
-		case 0, waiting.Gone, waiting.Limit: // the reason 0 means that a callee at the caller's own router has left
+		case waiting.Gone, waiting.Limit:
 			return !back.at.Before(later.begun)
 		case waiting.Stale: // a replaced owner chose the callee, and delivering the call there anyway would break the rotation
 			return back.Callee != 0 && !back.at.Before(later.begun)

@@ -203,9 +203,6 @@ func (r *simClientRealm) Register(reg cluster.Registration, done func(wamp.ID, e
 	r.Realm.Register(reg, done)
 }
 
-// Return implements dealer.Realm.
-func (r *simClientRealm) Return(d *calls.Delivery) { r.post(0, func() { r.Realm.Return(d) }) }
-
 // Refresh implements meta.Realm. It would block the simulation, and no client here depends on it.
 func (*simClientRealm) Refresh(context.Context) {}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/calls"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -219,8 +220,8 @@ func (r *orderedRealm) Cancel(number uint64, i *calls.Interruption) {
 }
 
 // Return implements dealer.Realm.
-func (r *simRealm) Return(d *calls.Delivery) {
-	r.post(uint64(callNumber(d.Payload.Args)), func() { r.Realm.Return(d) })
+func (r *orderedRealm) Return(parked []*calls.Delivery, why waiting.Reason) {
+	r.post(0, func() { r.Realm.Return(parked, why) })
 }
 
 // Retry implements dealer.Realm.

@@ -87,12 +87,11 @@ func withSteadyCallees(w *simCluster) {
 	}
 }
 
-// areReleasedTogether reports whether two calls have waited in queues at the same time, and for the same thing.
+// areReleasedTogether reports whether two calls have waited in queues for the same thing. The procedures of the service have not: when
+// the votes for its instance lapse for a moment, one of them can find it paused, and the other only busy.
 func areReleasedTogether(earlier, later *simCall) bool {
-	bothOf := func(kind []*simProcedure) bool {
-		return slices.Contains(kind, earlier.procedure) && slices.Contains(kind, later.procedure)
-	}
-	return (bothOf(simServed) || bothOf(simPlain)) && earlier.waited && later.waited
+	arePlain := slices.Contains(simPlain, earlier.procedure) && slices.Contains(simPlain, later.procedure)
+	return arePlain && earlier.waited && later.waited
 }
 
 // startSteadyCallees starts an instance, a standby for some seeds, and a worker of the pools, which may be that instance.

@@ -119,6 +119,11 @@ func (q *Queue) deferIfOvertaking(c *Call, callee *registry.Entry) bool {
 	if previous == nil || previous.queue == q && previous.State() == ForCapacity {
 		return false
 	}
+	// The lists change when an outage ends, if another callee was next in turn during it. So c must be released like previous.
+	if previous.queue.foundUnreachable {
+		q.foundUnreachable = true
+		q.markHeld(c)
+	}
 	q.m.trackOrder(c, callee)
 	q.put(c, &q.awaitingEarlierCall, ForEarlierCall)
 	return true

@@ -72,6 +72,20 @@ func (g *OrderGuard) StartRefusing(w OrderKey, procedure, call uint64, why Reaso
 	return first
 }
 
+// RefuseAllFrom is like StartRefusing, but for a call that was accepted at first. A probe may have passed that call, so all later
+// calls are refused until the next probe.
+func (g *OrderGuard) RefuseAllFrom(w OrderKey, call uint64, why Reason, now time.Time) (first bool) {
+	first = g.StartRefusing(w, w.Procedure, call, why, now)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	rule, ok := g.rules[w]
+	if ok {
+		rule.refused = callRange{min(rule.refused.first, call), math.MaxUint64}
+		g.rules[w] = rule
+	}
+	return first
+}
+
 // Check returns a reason to refuse the call with the given number, if it could overtake a refused call with the same key w.
 // Otherwise it returns 0.
 func (g *OrderGuard) Check(w OrderKey, call uint64) Reason {

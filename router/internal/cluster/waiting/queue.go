@@ -161,6 +161,9 @@ func (q *Queue) routeAll() bool {
 			q.rerouted = false
 			return true
 		}
+		if c.subQueue.held {
+			q.markHeld(c)
+		}
 		if q.probe != nil && !q.onlyJoinsOrder(c) { // wait until the calls in flight are delivered or returned
 			q.routingPass = 0
 			return true
@@ -222,6 +225,7 @@ func (q *Queue) route(c *Call) {
 	}
 	bypassesOwner := c.sharesCredit && c.Request.OwnerChoosesCallee(q.callees)
 	verdict := c.Request.Send(nil)
+	mayEndOutage := q.foundUnreachable && c.wasHeld
 	switch {
 	case verdict.Reason == 0 || verdict.Reason == NoMemory:
 		q.noteUncreditedSend(c, sole, bypassesOwner)
@@ -232,6 +236,10 @@ func (q *Queue) route(c *Call) {
 		q.awaitCapacity(c, verdict)
 	default:
 		q.awaitCallee(c, verdict.Reason)
+	}
+	// Only a call that has found a callee may wake queues, or two stalled calls would wake each other for ever.
+	if mayEndOutage && c.State() != ForCallee {
+		q.m.wakeUnreachable()
 	}
 }
 
@@ -255,6 +263,10 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 		q.wakeWithin(min(max(time.Millisecond, absent/16), PollInterval))
 	}
 	c.stalledInPass = q.routingPass
+	if why == Unreachable {
+		c.subQueue.held = true
+		q.foundUnreachable = true
+	}
 }
 
 // awaitCapacity makes c wait for the full or paused callees that could receive it, and requests capacity from their routers.

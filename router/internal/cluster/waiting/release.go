@@ -15,7 +15,7 @@ import (
 //  1. A released call needs a credit if its caller has calls in several queues (Queue.orderReleased). The callee's router
 //     gives none while it is still answering the REGISTERs that the callee has sent together.
 //  2. Before a queue spends a credit, it wakes the other queues of its service, and lets all scheduled queues go first
-//     (Queue.postponeCredit).
+//     (Queue.postponeCredit). At the end of an outage, the first queue that notices it wakes the others (Machine.wakeUnreachable).
 //  3. The calls that follow in an ordered list use up the rest of the credit's bytes. Otherwise each change of procedure
 //     would cost a round trip for another credit. They go straight to the callee. On the path through a procedure's owner, they
 //     could arrive before their router has returned that credit, and be refused while later calls pass.
@@ -24,6 +24,8 @@ import (
 type releaseState struct {
 	// releasesCalls is true once any call in the queue has been held.
 	releasesCalls bool
+	// foundUnreachable is true if a call, or one that it waits for, has found no reachable callee since Machine.wakeUnreachable.
+	foundUnreachable bool
 	// awaitsFirstCredit is true from when a call is held until the queue has sent a call with a credit.
 	awaitsFirstCredit bool
 	// creditedStamp identifies the registration that got the queue's latest call with a credit. It is 0 if a later call has been
@@ -95,7 +97,7 @@ func (q *Queue) orderReleased(c *Call, callee *registry.Entry) {
 	// The first call that bypasses a procedure's owner needs its own credit. Only then does it wait for the calls that are still
 	// on the owner's path, and move the rotation.
 	isFirstBypass := q.creditedStamp != callee.Stamp && c.Request.OwnerChoosesCallee(q.callees)
-	c.sharesCredit = hasBytes && !isFirstBypass
+	c.sharesCredit = hasBytes && !isFirstBypass && !q.foundUnreachable
 	c.needsCredit = !c.sharesCredit
 	if c.sharesCredit {
 		*calls.creditBytes -= c.Size
@@ -219,6 +221,21 @@ func (q *Queue) wakeService(callee *registry.Entry) {
 	s.foundPause = false
 	for _, other := range s.queues {
 		q.m.CalleesChanged(other.Key, q.m.now)
+	}
+}
+
+// wakeUnreachable schedules the queues whose callees were unreachable, because one of them reaches its callee again. No event
+// announces that, and the others would notice it only at their next poll. The rests of earlier credits are void, since a call that
+// used one would leave before those queues have routed theirs.
+func (m *Machine) wakeUnreachable() {
+	for _, calls := range m.ordered {
+		calls.creditBytes = nil
+	}
+	for q := range m.Queues() {
+		if q.foundUnreachable {
+			q.foundUnreachable = false
+			q.markDirty()
+		}
 	}
 }
 

@@ -18,6 +18,8 @@ type subQueue struct {
 	bytes int
 	// reroutedAt is when all calls of this sub-queue were marked to be routed again, or zero.
 	reroutedAt time.Time
+	// held is true if the first call has found no reachable callee, although the router of one may be up. That goes for all calls.
+	held bool
 	// waitsFor is the only callee that these calls wait for, or nil.
 	waitsFor *blockedCallee
 	// stopwatch measures the wait for queue.timeout. It is nil until a call with such a timeout has waited here for capacity.

@@ -143,6 +143,7 @@ func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeLis
 	for _, member := range q.members {
 		add(member.Up.Load())
 		add(member.Draining.Load())
+		hash += member.LinkCount.Load() // calls may have passed over a callee whose link has been replaced since
 	}
 	if list.Held { // the active callee's term can expire, and a service's active instance can change
 		target := list.Target()

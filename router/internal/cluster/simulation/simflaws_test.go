@@ -146,7 +146,7 @@ func TestSimulationNoticesEachPlantedFlawOfMajority(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			flaw.Plant(t, c.flaw)
-			const seeds = 30
+			const seeds = 200
 			for seed := range uint64(seeds) {
 				err := c.run(t, seed).net.failed
 				if err != nil && strings.Contains(err.Error(), c.want) {

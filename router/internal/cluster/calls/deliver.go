@@ -37,12 +37,14 @@ func (rt *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origi
 	}
 	toCallee := waiting.OrderKey{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
 	toSession := waiting.OrderKey{Origin: origin.Hash, Callee: uint64(e.Session)}
-	why := cmp.Or(rt.orderGuard.Check(toCallee, r.number), rt.orderGuard.Check(toSession, r.number))
+	behindSession := rt.orderGuard.Check(toSession, r.number)
+	why := cmp.Or(rt.orderGuard.Check(toCallee, r.number), behindSession)
 	if why == 0 {
 		why = rt.admit(p, e, r, origin, caller)
-		if why == waiting.Busy {
-			rt.refuseLaterCalls(toSession, p.ID, r.number, why)
-		}
+	}
+	// The refusals of a registration can outlast those of its session, if their probe was lost. So they begin those again.
+	if why == waiting.Busy && behindSession == 0 {
+		rt.refuseLaterCalls(toSession, p.ID, r.number, why)
 	}
 	if why == 0 {
 		rt.trackDelivered(caller, CalleeOf(e))

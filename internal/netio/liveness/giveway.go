@@ -65,7 +65,7 @@ func (c *calleeChecker) updateHostQuery(state socket.TCPState, elapsed time.Dura
 	q := &c.hostQuery
 	q.age += elapsed
 	// The probes of a full receive window are up to two minutes apart, so the last one has to count.
-	windowIsFull := state.Unsent && !state.InFlight && !state.WindowOpen && state.Probes == 0
+	windowIsFull := isWindowFull(state) && state.Probes == 0
 	switch {
 	case !q.isOpen():
 	case c.ackTracker.answered || windowIsFull:

@@ -36,9 +36,15 @@ type Announcement struct {
 	Client uint64 `json:"client"`
 	// JoinedAt is when the session joined, in Unix microseconds.
 	JoinedAt uint64 `json:"joinedAt"`
-	// Traits holds hashes of the testament's payload and of the client's instance name. They find a client's older session among
-	// many that share its authid.
+	// Traits holds the hash of the testament's payload, and then that of the client's instance name if it has one. They find a
+	// client's older session among many that share its authid.
 	Traits []uint64 `json:"traits"`
+}
+
+// isOtherInstance reports whether two sessions both name their instance, and differ in that name and in their testament. Their
+// program has thereby declared them different clients, so one may block while the other starts.
+func (a *Announcement) isOtherInstance(other *Announcement) bool {
+	return len(a.Traits) == 2 && len(other.Traits) == 2 && a.Traits[0] != other.Traits[0] && a.Traits[1] != other.Traits[1]
 }
 
 // testatorGroup identifies the sessions of an authid that have a testament on a topic. If trait is not 0, they share it too.
@@ -78,11 +84,26 @@ func (c *Client) Announcement(topic string) *Announcement {
 type testators struct {
 	mu      sync.Mutex
 	byGroup map[testatorGroup]*testatorList
+	// checks holds the running check of each session, which all announcements share.
+	checks map[*Client]*silenceCheck
+}
+
+// silenceCheck is one ping of a session.
+type silenceCheck struct {
+	done chan struct{}
+	// dropped is true if the session has stayed silent. It is set before done is closed.
+	dropped bool
+}
+
+// testator is a session with its testament on one topic.
+type testator struct {
+	client       *Client
+	announcement *Announcement
 }
 
 type testatorList struct {
 	// newest holds the last sessions that have entered the group. count includes the earlier ones.
-	newest []*Client
+	newest []testator
 	count  int
 	// askedUpTo is the greatest Announcement.JoinedAt that this router has answered. It is set only in the widest group.
 	askedUpTo uint64
@@ -105,7 +126,7 @@ func (all *testators) add(c *Client, a *Announcement) {
 		if len(list.newest) > maxPredecessors {
 			list.newest = slices.Delete(list.newest, 0, 1)
 		}
-		list.newest = append(list.newest, c)
+		list.newest = append(list.newest, testator{client: c, announcement: a})
 	}
 }
 
@@ -115,7 +136,7 @@ func (all *testators) remove(c *Client, topics []*testamentTopic) {
 	for _, t := range topics {
 		for _, group := range t.announcement.groups() {
 			list := all.byGroup[group]
-			list.newest = slices.DeleteFunc(list.newest, func(other *Client) bool { return other == c })
+			list.newest = slices.DeleteFunc(list.newest, func(other testator) bool { return other.client == c })
 			list.count--
 			if list.count == 0 {
 				delete(all.byGroup, group)
@@ -136,9 +157,9 @@ func (all *testators) olderThan(a *Announcement) (older []*Client) {
 		if list == nil {
 			continue
 		}
-		for _, c := range list.newest {
-			if c.joinedAt < a.JoinedAt && !slices.Contains(older, c) {
-				older = append(older, c)
+		for _, t := range list.newest {
+			if t.client.joinedAt < a.JoinedAt && !a.isOtherInstance(t.announcement) && !slices.Contains(older, t.client) {
+				older = append(older, t.client)
 			}
 		}
 	}
@@ -179,16 +200,51 @@ func (b *Broker) EndSilentPredecessors(ctx context.Context, a *Announcement) {
 // its testaments. It may be called from any goroutine.
 func (c *Client) endIfSilent(ctx context.Context) {
 	s := c.session
-	whileConnected, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(s.Context(), cancel)()
-	conn := s.Liveness()
-	if conn != nil && s.Open() && liveness.StaysSilent(whileConnected, conn, predecessorTimeout) {
-		conn.Drop(fmt.Sprintf("a newer session has a testament on the same topic, and this one did not answer a ping within %v", predecessorTimeout))
-	} else if s.Open() && s.Context().Err() == nil {
+	check := c.broker.testators.check(c)
+	select {
+	case <-check.done:
+	case <-ctx.Done():
+		return
+	}
+	if !check.dropped && s.Open() && s.Context().Err() == nil {
 		return
 	}
 	for c.testaments.Load() != nil && ctx.Err() == nil {
 		time.Sleep(leavePollInterval)
 	}
+}
+
+// check returns the running check of a session, and starts one if there is none.
+func (all *testators) check(c *Client) *silenceCheck {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if running := all.checks[c]; running != nil {
+		return running
+	}
+	if all.checks == nil {
+		all.checks = map[*Client]*silenceCheck{}
+	}
+	started := &silenceCheck{done: make(chan struct{})}
+	all.checks[c] = started
+	go func() {
+		defer close(started.done)
+		started.dropped = c.dropIfSilent()
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		delete(all.checks, c)
+	}()
+	return started
+}
+
+// dropIfSilent closes the session's connection unless it answers a ping, and reports whether it did.
+func (c *Client) dropIfSilent() bool {
+	// The silence does not count while the router does not read the connection.
+	ctx, cancel := context.WithTimeout(c.session.Context(), 2*predecessorTimeout)
+	defer cancel()
+	conn := c.session.Liveness()
+	if conn == nil || !c.session.Open() || !liveness.StaysSilent(ctx, conn, predecessorTimeout) {
+		return false
+	}
+	conn.Drop(fmt.Sprintf("a newer session has a testament on the same topic, and this one did not answer a ping within %v", predecessorTimeout))
+	return true
 }

@@ -12,10 +12,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// enter leaves the testament "offline" and publishes "online". It does not wait for the testament's result, as many programs do not.
-func enter(device *wamptest.Client, options map[string]any) *wamptest.Client {
+// startTestament leaves the testament "offline", and does not wait for the result.
+func startTestament(device *wamptest.Client, options map[string]any) {
 	payload := wamp.MustPayload(wamp.MessagePack, []any{status, []any{"offline"}, map[string]any{}}, map[string]any{"publish_options": options})
 	device.Start(&wamp.Message{Type: wamp.Call, URI: "wamp.session.add_testament", Dict: wamp.MustDict(wamp.MessagePack, map[string]any{}), Payload: payload})
+}
+
+// enter leaves the testament "offline" and publishes "online". It does not wait for the testament's result, as many programs do not.
+func enter(device *wamptest.Client, options map[string]any) *wamptest.Client {
+	startTestament(device, options)
 	must.Value(device.Publish(status, options, "online"))
 	return device
 }
@@ -137,4 +142,64 @@ func TestSilentSessionIsFoundAmongManyWithItsAuthID(t *testing.T) {
 		}
 		c.Heal()
 	})
+}
+
+// The client gets no pings, so the checks for its siblings depend on the keep-alive setting of its connection.
+func TestHealthyClientOutlastsSiblingsThatStartTogether(t *testing.T) {
+	t.Parallel()
+	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+		host := c.ClientHost("10.9.0.1")
+		host.ShowAcknowledgements()
+		conn := c.DialFrom(host, "rs://"+c.Address(0), wamp.MessagePack)
+		first := enter(must.Value(wamptest.Enter(t, conn, wamptest.Hello(routertest.Realm, wamp.MessagePack), nil)), map[string]any{})
+		seen := watch(c, 0, status)
+		second, third, fourth := c.Join(1), c.Join(1), c.Join(1)
+		leaveTestament(second, status, map[string]any{}, "offline")
+		// The next probe is answered in a second. The last sibling starts after that, but before the router has noticed.
+		startTestament(third, map[string]any{})
+		time.Sleep(time.Second + 10*time.Millisecond)
+		startTestament(fourth, map[string]any{})
+		time.Sleep(10 * time.Second)
+		if got := seen(); len(got) > 0 {
+			t.Fatalf("events = %v, want no testament", got)
+		}
+		must.Value(first.Call("wamp.session.count"))
+	})
+}
+
+// A worker that blocks answers no ping.
+func TestSilentSessionStaysOnlyBesideAnotherInstanceWithAnotherTestament(t *testing.T) {
+	t.Parallel()
+	for name, x := range map[string]struct {
+		instance, testament string
+		want                []any
+	}{
+		"another name and message": {"w2", "w2 is down", nil},
+		"another name":             {"w2", "w1 is down", []any{"w1 is down"}},
+		"another message":          {"w1", "w1 is down again", []any{"w1 is down"}},
+		"no name":                  {"", "w1 is down again", []any{"w1 is down"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
+				named := func(instance string) map[string]any {
+					return map[string]any{"authextra": map[string]any{"instance": instance}}
+				}
+				host := c.ClientHost("10.9.0.1")
+				hello := wamptest.Hello(routertest.Realm, wamp.MessagePack)
+				details := named("w1")
+				details["roles"] = map[string]any{"caller": map[string]any{}}
+				hello.Dict = wamp.MustDict(wamp.MessagePack, details)
+				worker := must.Value(wamptest.Enter(t, c.DialFrom(host, "ws://"+c.Address(0)+"/ws", wamp.MessagePack), hello, nil))
+				leaveTestament(worker, status, map[string]any{}, "w1 is down")
+				seen := watch(c, 1, status)
+				host.Pause()
+				defer host.Resume()
+				time.Sleep(time.Second)
+				leaveTestament(c.JoinWith(1, named(x.instance)), status, map[string]any{}, x.testament)
+				if got := seen(); !slices.Equal(got, x.want) {
+					t.Errorf("events = %v, want %v", got, x.want)
+				}
+			})
+		})
+	}
 }

@@ -209,9 +209,9 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 		t.Errorf("check printed %q (error: %v), want a good configuration, one realm and advice on the wildcard", out.String(), err)
 	}
 	for _, c := range []struct{ spec, want string }{
-		{"tls: {certFile: none.pem, keyFile: none.key}", "none.pem: the certificate cannot be served"},
+		{"tls: {certFile: none.pem, keyFile: key}", "none.pem: the certificate cannot be served"},
 		{"tls: {certFile: token, keyFile: key, clientCAFile: key}", "the file holds no certificate"},
-		{"admin: {tokenFile: none}", "none: cannot be read"},
+		{"admin: {tokenFile: none}", "admin.tokenFile: the file below "},
 		{"cluster: {name: demo, keyFile: token}", "the key is not base64"},
 		{"cluster: {name: demo}", "cluster.keyFile: Required value"},
 		{"cluster: {name: demo, keyFile: key}", "bad.cfg:4: cluster: the number of routers in the cluster is not given"},

@@ -17,7 +17,9 @@ import (
 func CheckFiles(cfg *v1alpha1.RouterConfiguration) error {
 	var errs []error
 	if t := cfg.TLS; t != nil {
-		if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
+		if err := FindSecretFile("tls.keyFile", t.KeyFile); err != nil {
+			errs = append(errs, err)
+		} else if _, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile); err != nil {
 			errs = append(errs, &Problem{File: t.CertFile, Message: fmt.Sprintf("the certificate cannot be served with the key %s: %v", t.KeyFile, err)})
 		}
 		errs = append(errs, ClientCertificates(&tls.Config{MinVersion: tls.VersionTLS12}, t, func(error) {}))

@@ -85,6 +85,24 @@ func TestRouterProblems(t *testing.T) {
 }
 
 // Errors name the file and the line, and never quote a key.
+func TestSecretInPlaceOfItsFileIsNotShown(t *testing.T) {
+	for setting, spec := range map[string]string{
+		"admin.tokenFile": "admin: {tokenFile: hush}",
+		"cluster.keyFile": "cluster: {name: c, keyFile: hush/hush==}",
+		"tls.keyFile":     "tls: {certFile: tls.crt, keyFile: " + strings.Repeat("hush", 500) + "}",
+	} {
+		dir := t.TempDir()
+		cfg, err := LoadRouter(write(t, dir, "router.yaml", header+spec+"\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = CheckFiles(cfg)
+		if err == nil || strings.Contains(err.Error(), "hush") || !strings.HasPrefix(err.Error(), setting+": the file below "+dir) {
+			t.Errorf("%s: got error %.200v, want one with the setting and its folder, and without the value", setting, err)
+		}
+	}
+}
+
 func TestReadKeys(t *testing.T) {
 	dir := t.TempDir()
 	if keys, err := ReadKeys(write(t, dir, "key", "MDEyMzQ1Njc4OWFiY2RlZg==\n# the old one\nZmVkY2JhOTg3NjU0MzIxMA==\n")); err != nil || len(keys) != 2 || len(keys[0]) != 16 {

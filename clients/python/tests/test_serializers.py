@@ -147,15 +147,19 @@ class CodecsTest(unittest.TestCase):
 
     def test_object_that_contains_itself_is_refused_with_a_high_recursion_limit(self) -> None:
         program = """
-import dataclasses, sys
+import dataclasses, sys, threading
 from wamp_service._json import JSON
 sys.setrecursionlimit(1_000_000)
+for _ in range(int(sys.argv[1])):
+    threading.Thread(target=threading.Event().wait, daemon=True).start()
 node = dataclasses.make_dataclass("Node", ["parent"])(None)
 node.parent = node
 JSON.result(node)
 """
-        ended = subprocess.run([sys.executable, "-B", "-c", program], capture_output=True, text=True, check=False)
-        self.assertIn("result.parent: the value contains itself", ended.stderr)
+        for threads in "0", "1":
+            command = [sys.executable, "-B", "-c", program, threads]
+            ended = subprocess.run(command, capture_output=True, text=True, check=False)
+            self.assertIn("result.parent: the value contains itself", ended.stderr)
 
     def test_view_with_gaps_is_refused_with_its_place(self) -> None:
         for codec in JSON, MSGPACK:

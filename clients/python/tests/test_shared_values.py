@@ -43,6 +43,7 @@ ITEMS: list[tuple[Any, Any]] = [
     (Point(), {"x": 1}),
     (b"a", b"a"),
     (datetime.date(2026, 1, 2), "2026-01-02"),
+    (datetime.datetime(2026, 1, 2, 3, 4), "2026-01-02T03:04:00"),
 ]
 # Functions that put a container into a value, each with the function that finds it in what arrives.
 WRAPPERS: list[tuple[Any, Any]] = [
@@ -57,7 +58,19 @@ if importlib.util.find_spec("pydantic"):
     class Holder(pydantic.BaseModel):
         data: Any
 
+    class OwnDump(Holder):
+        _shared: Any = None
+
+        def model_dump(self, **_: Any) -> dict[str, Any]:
+            return {"data": self._shared}
+
+    def with_own_dump(shared: Any) -> OwnDump:
+        model = OwnDump(data=None)
+        model._shared = shared
+        return model
+
     WRAPPERS.append((lambda shared: Holder(data=shared), lambda got: got["data"]))
+    WRAPPERS.append((with_own_dump, lambda got: got["data"]))
 
 
 def check_while_changing(seed: int) -> None:
@@ -95,8 +108,14 @@ def check_while_changing(seed: int) -> None:
 
 
 def check_fixed_values() -> None:
+    # At each level, a key that is no string follows the nested entry. That must not double the work.
+    nested: Any = None
+    with_text_keys: Any = None
+    for _ in range(50):
+        nested = {"next": nested, 1: 0.5}
+        with_text_keys = {"next": with_text_keys, "1": 0.5}
     for codec in JSON, MSGPACK:
-        for sent, want in VALUES:
+        for sent, want in [*VALUES, (nested, with_text_keys)]:
             assert repr(received(codec, sent)) == repr(want), f"{sent!r} has changed in {codec.name}"
 
 

@@ -1,8 +1,10 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,7 +13,6 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
-	"github.com/wamp-operator/wamp-operator/router/internal/testing/flaw"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -118,14 +119,25 @@ func (f *majorityFixture) finish() *simCluster {
 func runShortOutage(_ *testing.T, seed uint64, options ...simOption) *simCluster {
 	f := newMajorityFixture(seed, options)
 	s := f.net
-	s.redialEvery = link.RedialInterval
-	if flaw.Is(flaw.SlowRedial) {
-		s.redialEvery = link.DialWait
-	}
+	s.redialEvery = cmp.Or(s.redialEvery, link.RedialInterval)
 	f.register(f.victim, "work", registry.Single, new([]string))
 	f.isolate(f.victim, s.randomDuration(700*time.Millisecond, 1200*time.Millisecond))
 	f.repeatRandomly(20*time.Millisecond, s.now.Add(3*time.Second), func() { f.expectResult(f.victim, "work", recoveryTime) })
 	return f.finish()
+}
+
+// The simulation only models the dialing of links, so no flaw in the router can slow its redial.
+func TestSimulationNoticesASlowRedial(t *testing.T) {
+	t.Parallel()
+	const seeds = 200
+	slowRedial := func(w *simCluster) { w.net.redialEvery = link.DialWait }
+	for seed := range uint64(seeds) {
+		err := runShortOutage(t, seed, slowRedial).net.failed
+		if err != nil && strings.Contains(err.Error(), wamp.ErrUnavailable) {
+			return
+		}
+	}
+	t.Errorf("none of %d seeds refused a call, want a refusal after the outage", seeds)
 }
 
 // runKilledRouter kills a router, which may have callees. The remaining callees must go on taking turns without a long wait.

@@ -138,7 +138,6 @@ func TestSimulationNoticesEachPlantedFlawOfMajority(t *testing.T) {
 		want string
 	}{
 		"a replaced callee serves when its router returns": {flaw.ServesWithStaleLists, runReplacedCallees, "beside its successor"},
-		"a redial waits for a second":                      {flaw.SlowRedial, runShortOutage, "wamp.error.unavailable"},
 		"starved routers choose no callees":                {flaw.StarvedOwnerStops, starvedRotation(withMajorityPolicy), "want all answered"},
 		"pools wait for a killed router":                   {flaw.AwaitsExitedOwner, runKilledRouter, "want a result within"},
 		"a router without links is replaced at once":       {flaw.ReplacesLiveOwner, runLostLinks, "P2"},

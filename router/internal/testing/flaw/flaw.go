@@ -33,7 +33,6 @@ const (
 
 	// Defects of partitionPolicy Majority.
 	ServesWithStaleLists // defect: a router that regains a majority serves its callees of single, although it lacks a list
-	SlowRedial           // defect: a lost connection attempt is repeated only after a second
 	StarvedOwnerStops    // defect: a router chooses no callees while the confirmations of its heartbeats are late
 	AwaitsExitedOwner    // defect: the rotations of a killed router move only when its majority has expired
 	ReplacesLiveOwner    // defect: the rotations of a router move as soon as no router has a link to it

@@ -135,6 +135,7 @@ func (m *majorityTrial) replacedCallee() func() {
 	apart := pick(m.generator, 0, m.between(2000*ms, 3000*ms), m.between(2000*ms, 3000*ms))
 	end := faultBegins + paused + 3500*ms
 	former := m.programAt(m.victim)
+	former.replaced = true
 	successor := m.programAt(m.far)
 	procedures := []*procedure{m.plainProcedure("single", former, successor), m.plainProcedure("last", former, successor)}
 	for i := range procedures {
@@ -154,7 +155,7 @@ func (m *majorityTrial) replacedCallee() func() {
 		c.Heal()
 	}}}
 	// By P3, another callee can register a single procedure when the router of its callee is lost.
-	m.run.rules.Apart = func(_, other *judge.Registration) bool { return other.Of.(*registration).callee.program == former }
+	m.run.rules.Apart = func(_, other *judge.Registration) bool { return other.Of.(*registration).callee.program.replaced }
 	return func() {
 		m.expectNoOverlap(procedures[0], successor, 0)
 		m.expectNoOverlap(procedures[1], successor, 500*ms)
@@ -178,12 +179,13 @@ func (m *majorityTrial) expectNoOverlap(p *procedure, successor *program, allowe
 	}
 }
 
-// revoked handles the notice that a registration has ended, which only the loser of a conflict under single may get.
+// revoked handles the notice that a registration has ended, which only a replaced callee of single may get. By P6, its
+// successor keeps the procedure.
 func (s *session) revoked(m *wamp.Message) {
 	id, _ := m.Dict.Uint("registration")
 	reg := s.registrations[wamp.ID(id)]
-	if reg == nil || reg.procedure.invoke != "single" || len(reg.procedure.callees) < 2 {
-		s.run.failf("protocol", "%v has lost the registration %d, which has no rival", s, id)
+	if reg == nil || reg.procedure.invoke != "single" || !reg.callee.program.replaced {
+		s.run.failf("protocol", "%v has lost the registration %d, although no successor has taken it", s, id)
 		return
 	}
 	reg.end()

@@ -56,6 +56,7 @@ type program struct {
 	reconnect       time.Duration
 	stalls          span // the interval in which the program does not read its connection
 	freezes         bool // the program sends no pings either while it stalls, so routers take it for frozen
+	replaced        bool // another program takes its single procedure while its router is lost
 	offers          []offer
 	reader          *reader // nil unless the program reads stored events
 }

@@ -1,6 +1,10 @@
 package view
 
-import "github.com/wamp-operator/wamp-operator/api/v1alpha1"
+import (
+	"slices"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
 
 // The reasons for which a procedure or service is unavailable, besides NoCallee and ProceduresMissing. Conditions show them as
 // they are, and problems sum up all but ScaledToZero as NoUsableCallee.
@@ -54,13 +58,15 @@ func judge(spec *v1alpha1.WampProcedureSpec, invoke v1alpha1.InvocationPolicy, c
 		health.Unavailable = ScaledToZero
 	case callees.Len() == 0:
 		health.Unavailable = NoCallee
-	case len(callees.Unreachable) == callees.Len():
+	case callees.Available() == 0 && !slices.ContainsFunc(callees.Drained, isReachable):
 		health.Unavailable = CalleesUnreachable
 	case callees.Available() == 0:
 		health.Unavailable = CalleesDrained
 	}
 	return health
 }
+
+func isReachable(callee v1alpha1.RouterCalleeState) bool { return !callee.Unreachable }
 
 // NeedsNoCallee reports whether a procedure is healthy without callees, because an autoscaler starts them. It is false with
 // spec.http, where the routers themselves are the callees.

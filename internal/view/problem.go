@@ -178,8 +178,8 @@ type Problems struct {
 	Problems []Problem `json:"problems"`
 	// Unevaluated is true if the router has not looked for problems, because it does not serve.
 	Unevaluated bool `json:"unevaluated,omitempty"`
-	// LatestFailed lists the services and procedures whose latest calls have all just failed. That shows an outage seconds
-	// before the failures are enough for a problem.
+	// LatestFailed lists the services and procedures whose latest calls have all just failed, or those of one of their URIs.
+	// That shows an outage before the failures are enough for a problem.
 	LatestFailed []Subject `json:"latestFailed,omitempty"`
 	// Omitted is the number of less severe problems beyond MaxProblems.
 	Omitted int `json:"omitted,omitempty"`

@@ -178,7 +178,7 @@ func (cl *callerSide) addToCallLog(ended *calllog.Call, figures *Figures) {
 	ended.Ref.Session = uint64(cl.session.ID)
 	if figures != nil {
 		if !ended.AddresseeWithdrawn {
-			figures.countCause(ended.Cause)
+			figures.countCause(ended.Cause, ended.URI)
 		}
 		if ended.Retried {
 			figures.retried.Add(1)

@@ -91,7 +91,7 @@ func (c *call) measureError(via *backlog.Via, outcome Outcome, errorURI string, 
 	if c.stats != nil {
 		c.stats.count(via, outcome, took, served)
 		if outcome == OK || outcome == Failed && errorURI != wamp.ErrRuntime {
-			c.stats.noteAnswer(via, c.since+backlog.Moment(took))
+			c.stats.noteAnswer(via, c.uri, c.since+backlog.Moment(took))
 		}
 	}
 	endedByPolicy := outcome == Canceled && errorURI != "" && !c.killed.Load()

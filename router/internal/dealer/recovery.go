@@ -7,12 +7,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/calllog"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // failureRhythms records when the calls of a procedure have gone wrong, separately for each problem that they can raise.
 type failureRhythms struct {
 	mu                     sync.Mutex
 	unserved, failed, slow view.FailureRhythm
+	// byURI has a lock of its own. It stays empty for a procedure with exact matching.
+	byURI failingURIs
 }
 
 // of returns the record for view.CallsUnserved, view.CallsFail or view.CallsSlow. Called with mu held.
@@ -26,9 +29,12 @@ func (r *failureRhythms) of(reason view.Reason) *view.FailureRhythm {
 	return &r.failed
 }
 
-// noteAnswer records that the application has answered a call at the given time. The call must already be counted.
-func (f *Figures) noteAnswer(via *backlog.Via, at backlog.Moment) {
+// noteAnswer records that the application has answered a call of uri at the given time. The call must already be counted.
+func (f *Figures) noteAnswer(via *backlog.Via, uri string, at backlog.Moment) {
 	f.shards[via.Number()%shardCount].Load().lastAnswer.Store(int64(at))
+	if rhythms := f.rhythms.Load(); rhythms != nil {
+		rhythms.byURI.noteAnswer(uri)
+	}
 }
 
 // LastAnswer returns when the application last answered a call with a result or an error of its own, or the zero time.
@@ -46,14 +52,20 @@ func (f *Figures) LastAnswer() time.Time {
 	return last
 }
 
-// countCause counts a call that has failed or was slow.
-func (f *Figures) countCause(cause calllog.Cause) {
+// countCause counts a call of uri that has failed or was slow.
+func (f *Figures) countCause(cause calllog.Cause, uri string) {
 	f.causes[cause].Add(1)
 	switch cause {
 	case calllog.NoCallee, calllog.NoMajority:
 		f.noteFailure(view.CallsUnserved)
 	case calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused:
 		f.noteFailure(view.CallsFail)
+	default:
+		return
+	}
+	// The loss of an instance or of the majority says nothing about a URI, and an answer of any other shows that it is over.
+	if f.Match != wamp.Exact && cause != calllog.Lost && cause != calllog.NoMajority {
+		f.rhythms.Load().byURI.noteFailure(uri)
 	}
 }
 
@@ -81,7 +93,8 @@ func (f *Figures) Recovered(reason view.Reason, answeredElsewhere time.Time) (la
 	return rhythm.Last, rhythm.IsOver(time.Now(), f.LastAnswer(), !answeredElsewhere.Before(rhythm.Last))
 }
 
-// FailuresInARow returns how many of the latest calls have just failed or found no callee; see view.FailureRhythm.Run.
+// FailuresInARow returns how many of the latest calls have just failed or found no callee; see view.FailureRhythm.Run. For a
+// pattern, the latest calls of any one URI also count.
 func (f *Figures) FailuresInARow() int {
 	rhythms := f.rhythms.Load()
 	if rhythms == nil {
@@ -91,5 +104,5 @@ func (f *Figures) FailuresInARow() int {
 	defer rhythms.mu.Unlock()
 	now := time.Now()
 	lastAnswer := f.LastAnswer()
-	return rhythms.unserved.Run(now, lastAnswer) + rhythms.failed.Run(now, lastAnswer)
+	return max(rhythms.unserved.Run(now, lastAnswer)+rhythms.failed.Run(now, lastAnswer), rhythms.byURI.longestRun())
 }

@@ -330,6 +330,47 @@ func TestHeadlineNeverCallsAnOutageServed(t *testing.T) {
 	}
 }
 
+// The probe's URI fails, while a hundred times as many calls of another URI under the same prefix succeed.
+func TestHeadlineShowsOneFailingURIOfAService(t *testing.T) {
+	t.Parallel()
+	documents := routertest.OpenRealm + routertest.Service("orders", "")
+	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
+		w := &watchedCluster{Cluster: c, t: t}
+		w.handle.Store(&answering)
+		w.startInstances()
+		defer w.stopInstances()
+		for _, instance := range w.instances {
+			_, err := instance.Register(t.Context(), "orders.list", answering, client.Options{"invoke": "first"})
+			must.Succeed(t, err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+		for router := range w.Size() {
+			caller := w.dial(router)
+			running.Go(func() {
+				defer caller.Close()
+				for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+					_, _ = caller.Call(ctx, "orders.list") // only the probe's calls are judged
+				}
+			})
+		}
+		defer w.probe()()
+		defer w.openPage()()
+		w.awaitServed()
+		end := w.behave(&raising)
+		if failing := w.watch(8 * time.Second); failing < 5*time.Second {
+			t.Errorf("the probe's calls have failed for only %v", failing)
+		}
+		end()
+		w.watch(3 * time.Second)
+		if headline, served, _ := w.look(); !served {
+			t.Errorf("the URI is answered again, and the headline is %q", headline)
+		}
+	})
+}
+
 // awaitServed waits until the probe gets answers, and the headline says so.
 func (w *watchedCluster) awaitServed() {
 	const limit = 2 * time.Minute

@@ -75,4 +75,5 @@ function checkStateFunction(state) {
   }
 }
 
-module.exports = { Tenure, checkStateFunction };
+exports.Tenure = Tenure;
+exports.checkStateFunction = checkStateFunction;

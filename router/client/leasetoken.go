@@ -10,7 +10,7 @@ import (
 type leaseToken struct {
 	mu     sync.Mutex
 	secret string
-	// running counts the jobs under a lease, and latest is the largest term of any. ended is the value of latest when none ran.
+	// running counts the jobs under a lease, and latest is the largest term of any. No job runs in ended or an earlier term.
 	running       int
 	latest, ended uint64
 }
@@ -21,6 +21,9 @@ func (t *leaseToken) hold(term uint64) (release func()) {
 	defer t.mu.Unlock()
 	t.running++
 	t.latest = max(t.latest, term)
+	if term <= t.ended {
+		t.ended = max(term, 1) - 1
+	}
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()

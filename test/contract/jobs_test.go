@@ -95,15 +95,13 @@ func twoServices(t *testing.T, f *fixture) {
 	}
 }
 
-// A job that fails is logged and retried, calls go on, and the lease is released.
+// A job that fails is logged and retried, and calls go on. It moves to a standby when there is one.
 func failingJob(t *testing.T, f *fixture) {
 	one := restartedJob(t, f, "failing")
 	if log := one.log(); !strings.Contains(log, "database is down") || strings.Contains(log, "not connected") {
 		t.Error("the log should name the job's error, and not blame the router")
 	}
-	two := f.service("two", "JOBS=steady")
-	f.switchover("billing", "two")
-	two.first("job_started", "")
+	f.startActive("two", "steady")
 }
 
 func returningJob(t *testing.T, f *fixture) { restartedJob(t, f, "returning") }

@@ -61,6 +61,7 @@ func failingJob(d *driver) {
 	d.step("the job fails at each start", func() {
 		f := d.exceptions.addFault(d.journal.now(), hitsNothing)
 		d.allowMissingJob(orders)
+		d.expectStop(orders) // a failing job starts handovers
 		for _, i := range d.serving(orders) {
 			d.sendCommand(i, "fail-job")
 		}

@@ -92,7 +92,8 @@ func (w *clusterState) performStateStep(index int) {
 	r.step(func() { r.machine.ReportState(report) })
 }
 
-// judgeState checks that an instance has the state of the term in which it gets a call of svc.a, or begins its job.
+// judgeState checks that an instance has the state of the term in which it gets a call of svc.a, or begins its job. After the
+// deletion of its service, calls still have a term, but the instance refuses them and runs no handler.
 func (w *clusterState) judgeState(index int, term uint64) {
 	state := w.instances[index].memory
 	if w.shared.scenario.keepsState && term != 0 && !state.refuses && state.term != term {

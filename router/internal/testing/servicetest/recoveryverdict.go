@@ -254,7 +254,8 @@ func (w *RecoveryWorld) unmetProgress() string {
 	return ""
 }
 
-// runsJobSteadily reports whether an undrained instance has run the job for steadyTime. A failed job moves only in a pool.
+// runsJobSteadily reports whether an undrained instance has run the job for steadyTime. These instances report no failure
+// in their release, so that their job moves only in a pool.
 func (w *RecoveryWorld) runsJobSteadily(s *service) bool {
 	if w.defects[s.active.name] == jobFails && !w.Scenario.first.pool() {
 		return true

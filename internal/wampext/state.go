@@ -40,6 +40,7 @@ const (
 	// StateLoad means that the instance is elected. It loads, unless it has current state.
 	StateLoad StateStep = "load"
 	// StateSave means that the last call has ended. The instance saves, if it has current state, and has none afterwards.
+	// It need not follow StateLoad: an instance with state from an earlier session may be elected only to save.
 	StateSave StateStep = "save"
 )
 
@@ -49,7 +50,8 @@ type StateNotice struct {
 	// Term and Since are set for StateLoad and StateSave. No other instance has been active since the term Since began, so
 	// state of that or a later term is current. It then counts as state of Term.
 	Term, Since uint64
-	// Within is the time limit of StateSave.
+	// Within is the time limit of StateSave. StateLoad has it only in a planned handover. Before either step, the instance
+	// handles its earlier events for up to half of that time.
 	Within time.Duration
 	// Message explains StateUnelected to the user.
 	Message string

@@ -106,6 +106,9 @@ func (k *keeper) handleNotice(s *session, n wampext.StateNotice) {
 			k.giveUpState("another instance may have been active")
 		case n.Term != 0:
 			k.tenure.term.Store(n.Term)
+			if n.Step == wampext.StateSave && k.step.Step != wampext.StateSave && k.hasState() && k.tenure.isLoaded() {
+				k.timeline.change(roleActive) // the events that have waited for the election belong in the save
+			}
 		}
 		k.follow(s, n)
 	})
@@ -173,6 +176,8 @@ func (k *keeper) nextAction(ctx context.Context) func() {
 		return k.report(step, false)
 	case loaded || k.stopping:
 		return k.answerLoad(ctx, step, loaded)
+	case tenure == nil && step.Within > 0 && k.timeline.delaysLoad():
+		return func() { k.timeline.waitWhile(k.timeline.delaysLoad, step.Within/2) }
 	case tenure == nil:
 		k.tenure = startTenure(ctx, k.state, step.Term)
 		loaded = false
@@ -224,7 +229,7 @@ func (k *keeper) answerLoad(ctx context.Context, step *stateStep, loaded bool) f
 }
 
 func (k *keeper) save(tenure *Tenure, step *stateStep) {
-	k.timeline.awaitEarlierEvents(step.Within / 2)
+	k.timeline.waitWhile(k.timeline.delayed.Load, step.Within/2)
 	k.awaitJobs()
 	k.update(func() {
 		if k.step == step {

@@ -154,10 +154,18 @@ func (t *timeline) beginWaitForActivation() (end func()) {
 	return func() { t.update(func() { t.waitingHandlers -= handlers }) }
 }
 
-// awaitEarlierEvents waits until the latest change has taken effect, and forces that after timeout.
-func (t *timeline) awaitEarlierEvents(timeout time.Duration) {
+// delaysLoad reports whether the standby's events are still being handled. The predecessor's save includes them, so they must
+// not change the loaded state.
+func (t *timeline) delaysLoad() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.periods) > 1 && t.periods[0].begun.Load() && t.waitingHandlers == 0
+}
+
+// waitWhile waits while earlier events cause a delay. After timeout, it forces the latest change to take effect.
+func (t *timeline) waitWhile(delayed func() bool, timeout time.Duration) {
 	defer time.AfterFunc(timeout, t.giveUp).Stop()
-	for changed := t.nextChange(); t.delayed.Load(); changed = t.nextChange() {
+	for changed := t.nextChange(); delayed(); changed = t.nextChange() {
 		<-changed
 	}
 }

@@ -16,7 +16,7 @@ const { Tenure } = require('./tenure');
  * @property {'none' | 'wait' | 'standby' | 'load' | 'save'} step
  * @property {number} [term]
  * @property {number} [since]
- * @property {number} [within] the milliseconds that a save may take
+ * @property {number} [within] the milliseconds that a save may take; a load has them only in a planned handover
  * @property {string} [message]
  * @property {boolean} [answered]
  */
@@ -139,6 +139,8 @@ class Keeper {
     const isOutdated = tenure && (notice.step === 'standby' || tenure.term < (notice.since ?? 0));
     if (isOutdated) this.#giveUpState('another instance may have been active');
     else if (tenure && notice.term) tenure.term = notice.term;
+    // The events that have waited for the election belong in the save.
+    if (notice.step === 'save' && this.#notice.step !== 'save' && this.hasState && tenure?.loaded.isSet) this.#owner.timeline.change(true);
     this.#follow(notice);
   }
 
@@ -186,7 +188,10 @@ class Keeper {
     const loaded = this.hasState && tenure?.loaded.isSet ? tenure : undefined;
     if (notice.step === 'save') return loaded ? () => this.#save(loaded, notice) : () => this.#skipSave(notice);
     if (loaded || this.#stopping) return () => this.#answerLoad(notice, loaded !== undefined);
-    return tenure ? undefined : () => this.#load(notice);
+    if (tenure) return undefined;
+    const { timeline } = this.#owner;
+    const { within } = notice;
+    return within && timeline.delaysLoad ? () => timeline.waitWhile(() => timeline.delaysLoad, within / 2) : () => this.#load(notice);
   }
 
   /** @param {Notice} notice */
@@ -213,7 +218,8 @@ class Keeper {
    * @param {Notice} notice
    */
   async #save(tenure, notice) {
-    await this.#owner.timeline.waitForEarlierEvents((notice.within ?? 0) / 2);
+    const { timeline } = this.#owner;
+    await timeline.waitWhile(() => timeline.delayed, (notice.within ?? 0) / 2);
     await this.#jobs?.running.idle();
     if (this.#notice === notice) tenure.save();
   }

@@ -78,13 +78,19 @@ class Timeline {
     this.#advance();
   }
 
+  /** Whether the standby's events are still being handled. The predecessor's save includes them, so they must precede the load. */
+  get delaysLoad() {
+    return this.delayed && this.isHandling && this.waitingHandlers === 0;
+  }
+
   /**
-   * Waits until the latest change has taken effect, and forces that after the timeout.
+   * Waits while earlier events cause a delay. After the timeout, it forces the latest change to take effect.
+   * @param {() => boolean} delayed
    * @param {number} timeout
    */
-  async waitForEarlierEvents(timeout) {
+  async waitWhile(delayed, timeout) {
     const timer = setTimeout(() => this.#giveUp(), timeout);
-    while (this.delayed) await waitAny([this.changed]);
+    while (delayed()) await waitAny([this.changed]);
     clearTimeout(timer);
   }
 

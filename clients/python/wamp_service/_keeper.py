@@ -24,7 +24,7 @@ _ELECTION_WAIT = 5.0
 class _Notice:
     step: str  # "none", "wait", "standby", "load" or "save"
     term: int = 0
-    within: float = 0  # the seconds that a save may take
+    within: float = 0  # the seconds that a save may take; a load has them only in a planned handover
     answered: bool = False
 
 
@@ -118,6 +118,9 @@ class Keeper:
             self._give_up_state("another instance may have been active")
         elif self._tenure and notice.term:
             self._tenure.term = notice.term
+            begins_save = notice.step == "save" and self._notice.step != "save"
+            if begins_save and self.has_state and self._tenure.loaded.is_set():
+                self._timeline.change(True)  # the events that have waited for the election belong in the save
         self._follow(notice, details["message"])
 
     def _give_up_state(self, reason: str) -> None:
@@ -159,10 +162,12 @@ class Keeper:
             tenure.drop()
         elif not is_due or (tenure and tenure.saving):
             return False
+        elif notice.step == "load" and notice.within and not tenure and self._timeline.delays_load():
+            await self._timeline.wait_while(self._timeline.delays_load, notice.within / 2)
         elif notice.step == "load":
             return self._advance_load(notice)
         elif tenure and self.has_state and tenure.loaded.is_set():
-            await self._timeline.wait_for_earlier_events(notice.within / 2)
+            await self._timeline.wait_while(lambda: self._timeline.delayed, notice.within / 2)
             await self._wait_for_jobs()
             if self._notice is notice:
                 tenure.save()

@@ -73,11 +73,18 @@ class Timeline:
             self._end_period()
         self._advance()
 
-    async def wait_for_earlier_events(self, timeout: float) -> None:
-        """Waits until the latest change has taken effect, and forces that after the timeout."""
+    def delays_load(self) -> bool:
+        """Reports whether the standby's events are still being handled.
+
+        The predecessor's save includes them, so they must not change the loaded state.
+        """
+        return self.delayed and self.is_handling and not self.waiting_handlers
+
+    async def wait_while(self, delayed: Callable[[], bool], timeout: float) -> None:
+        """Waits while earlier events cause a delay. After the timeout, it forces the latest change to take effect."""
         timer = asyncio.get_running_loop().call_later(timeout, self._give_up)
         try:
-            while self.delayed:
+            while delayed():
                 await wait_any(self.changed)
         finally:
             timer.cancel()

@@ -59,6 +59,8 @@ type keeper struct {
 	term, currentSince uint64
 	// loadFailed is true from a failed load until the instance is ready for its next attempt.
 	loadFailed bool
+	// inherits is true from when the instance is named as the heir of a holder, until it saves or becomes a standby.
+	inherits bool
 	// stopping is true once the instance has announced its stop. departing is true once the router ends the session, and
 	// relies on the instance's return. Neither is cleared.
 	stopping, departing bool
@@ -270,6 +272,7 @@ func (m *Machine) noticeFor(session wamp.ID, k *keeper) wampext.StateNotice {
 	case k.term != 0 && active.Standing().Term == k.term, isHeir(list, own, active):
 		step = wampext.StateWait
 	}
+	k.inherits = k.inherits && step != wampext.StateStandby
 	if step == wampext.StateStandby && k.term != 0 {
 		k.term = 0
 		m.wakeKeeper(session)
@@ -297,11 +300,15 @@ func (m *Machine) noticeForHolder(c *candidate, k *keeper) wampext.StateNotice {
 	}
 	c.electedVersion = 0
 	notice := wampext.StateNotice{Step: wampext.StateLoad, Term: c.next.Term, Since: c.currentSince}
+	if k.inherits {
+		notice.Within = c.finishWithin()
+	}
 	switch {
 	case c.stage < saving:
 	case k.told.Step != wampext.StateSave && m.ledger.Suspended(c.id()): // another instance may be at work
 		add(&m.keepers.polled, c.entry.Session)
 	default:
+		k.inherits = false
 		notice.Step = wampext.StateSave
 		notice.Within = c.finishWithin()
 	}

@@ -77,6 +77,7 @@ func (m *Machine) applyKeptState(c *candidate) {
 	c.next.KeepsState = m.keeperOf(c) != nil
 	c.next.KeepsEvents = c.next.KeepsState && holder != nil && holder.Standing().Heir == c.entry.Stamp
 	if c.next.KeepsEvents {
+		m.keeperOf(c).inherits = true
 		m.pollAfter(c, pollInterval) // a standby is not evaluated when the holder names another heir
 	}
 }

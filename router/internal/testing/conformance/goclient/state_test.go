@@ -208,6 +208,40 @@ func TestHandoverGoesOnAfterAFailedSave(t *testing.T) {
 	})
 }
 
+// The predecessor's save includes the events that a slow standby has yet to handle. A crash does not wait for those.
+func TestSuccessorLoadsAfterItsBacklogAsAStandby(t *testing.T) {
+	for name, planned := range map[string]bool{"switchover": true, "crash": false} {
+		t.Run(name, func(t *testing.T) {
+			routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+				s := newCounters(t, c)
+				s.start("one", 0)
+				s.expect("one loads")
+				two := s.service("two", 1)
+				two.Subscribe("com.audit", func(*client.Event) {
+					time.Sleep(8 * time.Second)
+					s.steps <- "two has handled the event"
+				})
+				startService(t, two)
+				admin := dial(t, virtual(c, 2))
+				time.Sleep(time.Second)
+				if err := admin.Publish(t.Context(), "com.audit"); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second)
+				if planned {
+					switchTo(t, admin, "two")
+					s.expect("one saves", "two has handled the event", "two loads")
+				} else {
+					c.Kill(0)
+					s.expect("two loads", "two has handled the event")
+					c.Start(0)
+					s.expect("one drops")
+				}
+			})
+		})
+	}
+}
+
 func TestSuccessorKeepsTheEventsOfSaveAndLoad(t *testing.T) {
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		s := newCounters(t, c)

@@ -45,6 +45,7 @@ func (v Verdict) Misses() []string {
 		check(v.Timed && f.Lingered > 0, "the instance did not exit with its last call")
 		return misses
 	}
+	check(v.Cell.Traffic == "import" && !v.Cell.stopsRouter() && f.LongFailed > 0, "the import did not finish")
 	if v.Timed && v.Previous != nil {
 		figure := worse(f, *v.Previous)
 		check(figure != "", "worse than the previous release in %s", figure)

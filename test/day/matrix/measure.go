@@ -42,6 +42,8 @@ type Figures struct {
 	Misreported int
 	// Lingered counts the stopping instances that did not exit promptly after their last call.
 	Lingered int
+	// LongFailed counts the long-running calls among Failed.
+	LongFailed int
 }
 
 func (f Figures) plus(g Figures) Figures {
@@ -56,6 +58,7 @@ func (f Figures) plus(g Figures) Figures {
 	f.Kept += g.Kept
 	f.Misreported += g.Misreported
 	f.Lingered += g.Lingered
+	f.LongFailed += g.LongFailed
 	return f
 }
 
@@ -113,6 +116,9 @@ func (f *Figures) addCall(cell Cell, c timeline, call operation, delivered time.
 		}
 	case call.open() || call.Error != "":
 		f.Failed++
+		if call.procedure() != short && call.procedure() != added {
+			f.LongFailed++
+		}
 		// Accept three quarters of drainTimeout, because a router ends its sessions early in order to exit in time.
 		if cell.stopsRouter() && call.from.Before(c.begin) && call.to.Sub(c.begin) > drainTimeout*3/4 {
 			f.Drained++

@@ -441,12 +441,14 @@ func TestStreamThatOutlastsItsRouterHasFailed(t *testing.T) {
 
 func TestStreamThatARegroupingEndsHasFailed(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
+		service := strings.Replace(routertest.Service("orders", "standbys: 0"), "match: prefix", "match: prefix, duringHandover: End", 1)
+		s.Declare(routertest.OpenRealm + service)
 		one := s.instance(0, "one", streams)
 		one.On(wamp.Interrupt, func(m *wamptest.Message) { one.Fail(m, wamp.ErrCanceled) })
 		began := settled()
 		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
-		time.Sleep(2 * time.Minute) // Let the stream age, because a handover lets a younger stream keep running.
-		s.Declare(routertest.OpenRealm + strings.Replace(routertest.Service("orders", "standbys: 0"), "{name: orders}", "{name: sales}", 1))
+		time.Sleep(2 * time.Minute) // Only the loss is left to report, long after the instance has arrived.
+		s.Declare(routertest.OpenRealm + strings.Replace(service, "{name: orders}", "{name: sales}", 1))
 		settled()
 		s.expectIncidents(began, `(?s:.*)failure: .*sales: routers ended open calls; .*1 call failed(?s:.*)`)
 	})

@@ -21,6 +21,8 @@ type delayedDocumentsHost struct {
 
 func (d *delayedDocumentsHost) WatchDocuments(apply func(*config.Documents, error)) { d.apply = apply }
 
+func (*delayedDocumentsHost) Throttled() bool { return false }
+
 func (*delayedDocumentsHost) WatchKeys(func([][]byte, error)) {}
 
 func (*delayedDocumentsHost) WatchPeers(func(*v1alpha1.RouterPeers, error)) {}

@@ -118,8 +118,7 @@ func (r *Recorder) attributeCalls(subject view.Subject, series *subjectSeries, n
 
 // recordLoss records an incident for open calls that routers ended or lost in an earlier sampling interval, although no
 // instance changed. It returns the time of those calls, or the zero time if there are none. This happens because a handover
-// can end calls long after the change, and with duringHandover: End even if the same instance stays active. Clients cannot
-// provoke it, so a single call is enough for an incident.
+// ends a stream long after the change. Clients cannot provoke it, so a single call is enough for an incident.
 func (r *Recorder) recordLoss(series *subjectSeries, now time.Time) time.Time {
 	for _, b := range series.unattributed {
 		if b.lost && b.At.Before(now) && r.newProblems < maxNewProblems {

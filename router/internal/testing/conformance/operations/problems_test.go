@@ -439,18 +439,19 @@ func TestStreamThatOutlastsItsRouterHasFailed(t *testing.T) {
 	})
 }
 
-func TestStreamThatARegroupingEndsHasFailed(t *testing.T) {
-	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
-		service := strings.Replace(routertest.Service("orders", "standbys: 0"), "match: prefix", "match: prefix, duringHandover: End", 1)
-		s.Declare(routertest.OpenRealm + service)
+func TestStreamThatEndsLongAfterItsHandoverHasFailed(t *testing.T) {
+	const fields = "standbys: 0, failover: {finishWithin: 60s}"
+	runShop(t, routertest.Config{Replicas: 2}, fields, func(s *shop) {
 		one := s.instance(0, "one", streams)
 		one.On(wamp.Interrupt, func(m *wamptest.Message) { one.Fail(m, wamp.ErrCanceled) })
+		s.instance(1, "two", answers)
 		began := settled()
 		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
-		time.Sleep(2 * time.Minute) // Only the loss is left to report, long after the instance has arrived.
-		s.Declare(routertest.OpenRealm + strings.Replace(service, "{name: orders}", "{name: sales}", 1))
+		time.Sleep(time.Second)
+		s.Declare(routertest.OpenRealm + routertest.Service("orders", fields+", traffic: [{instances: one, percent: 0}]"))
+		time.Sleep(3 * time.Minute) // The stream continues at the replaced instance until it is three times finishWithin old.
 		settled()
-		s.expectIncidents(began, `(?s:.*)failure: .*sales: routers ended open calls; .*1 call failed(?s:.*)`)
+		s.expectIncidents(began, `(?s:.*)failure: .*orders: routers ended open calls; .*1 call failed(?s:.*)`)
 	})
 }
 

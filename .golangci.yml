@@ -130,6 +130,7 @@ linters:
             - errors$
             - fmt$
             - maps$
+            - math$
             - slices$
             - strings$
             - sync/atomic$

@@ -155,7 +155,7 @@ func (m *majorityTrial) replacedCallee() func() {
 		c.Heal()
 	}}}
 	// By P3, another callee can register a single procedure when the router of its callee is lost.
-	m.run.rules.Apart = func(_, other *judge.Registration) bool { return other.Of.(*registration).callee.program.replaced }
+	m.run.rules.Apart = func(_, other *judge.Registration) bool { return other.Of.(*registration).callee.replaced }
 	return func() {
 		m.expectNoOverlap(procedures[0], successor, 0)
 		m.expectNoOverlap(procedures[1], successor, 500*ms)
@@ -184,7 +184,7 @@ func (m *majorityTrial) expectNoOverlap(p *procedure, successor *program, allowe
 func (s *session) revoked(m *wamp.Message) {
 	id, _ := m.Dict.Uint("registration")
 	reg := s.registrations[wamp.ID(id)]
-	if reg == nil || reg.procedure.invoke != "single" || !reg.callee.program.replaced {
+	if reg == nil || reg.procedure.invoke != "single" || !reg.callee.replaced {
 		s.run.failf("protocol", "%v has lost the registration %d, although no successor has taken it", s, id)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
+	"github.com/wamp-operator/wamp-operator/internal/view"
+	"github.com/wamp-operator/wamp-operator/internal/view/incidents"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -89,6 +93,19 @@ func startServing(t *testing.T, documents string) *testCluster {
 		s.admins = append(s.admins, "http://"+r.AdminAddress())
 	}
 	return s
+}
+
+// awaitRecording waits until all routers record their history. An instance that joins earlier appears in no incident.
+func (s *testCluster) awaitRecording() {
+	s.Helper()
+	for _, address := range s.admins {
+		admin := view.NewAdminClient(http.DefaultClient, address, "")
+		testwait.Until(s, patience, "the history of "+address, func() bool {
+			var history incidents.History
+			err := admin.Read(s.Context(), "/v1/history", &history)
+			return err == nil && !history.Since.IsZero()
+		})
+	}
 }
 
 // page returns the address of the page. The last replica serves it, since the tests stop the first ones.

@@ -109,6 +109,7 @@ func TestNoVerdictWithoutTheProblems(t *testing.T) {
 func TestSilentInstanceIsNamed(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, service("billing", "hold: 0s, failover: {unresponsiveAfter: 2s}"))
+	s.awaitRecording()
 	proxy := testproxy.Start(t, s.dev.Routers[0].Address())
 	instance, err := client.Dial(t.Context(), client.Config{Addresses: []string{proxy.URL()}, Realm: "shop", Instance: "billing-1"})
 	must.Succeed(t, err)

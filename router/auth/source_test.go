@@ -22,7 +22,7 @@ func (echoingAuthenticator) CallInternal(_ context.Context, _, _ string, args []
 }
 
 var (
-	generatedNames      = []string{"42", "a:42", "a:b:42", "42.x", "b:42"}
+	generatedNames      = []string{"42", "43", "a:42", "a:b:42", "42.x", "b:42"}
 	generatedValues     = []string{"1", "1.eu"}
 	generatedAttributes = []string{"tenant", "team"}
 )

@@ -26,7 +26,7 @@ const (
 	StateTopic = "wamp.session.on_state"
 )
 
-// StateStep is what an instance has to do with its state.
+// StateStep is an action that an instance has to perform on its state.
 type StateStep string
 
 // The values of StateStep.
@@ -44,7 +44,7 @@ const (
 	StateSave StateStep = "save"
 )
 
-// StateNotice tells an instance its next step.
+// StateNotice is the message that announces an instance's next step.
 type StateNotice struct {
 	Step StateStep
 	// Term and Since are set for StateLoad and StateSave. No other instance has been active since the term Since began, so

@@ -185,7 +185,7 @@ func (k *keeper) nextAction(ctx context.Context) func() {
 	return k.waitForChange(ctx, loaded)
 }
 
-// waitForChange returns a function that waits until a step may be due. loaded is true if the end of the load is no news.
+// waitForChange returns a function that waits until a step may be due. loaded is true if the load is known to have ended.
 func (k *keeper) waitForChange(ctx context.Context, loaded bool) func() {
 	changed := k.changed
 	var loadEnded, tenureEnded <-chan struct{}

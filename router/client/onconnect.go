@@ -113,7 +113,7 @@ func (r *Registration) takeOver(old *binding) bool {
 	return true
 }
 
-// takeOver gives the new subscription the place, the queue and the position of old, which may be nil.
+// takeOver moves the place, the queue and the position of old, which may be nil, to the new subscription.
 func (sub *Subscription) takeOver(old *binding) error {
 	if old == nil {
 		return nil

@@ -1,4 +1,4 @@
-// This program keeps a count in the memory of the active instance, and passes it on in a file, which stands for your database.
+// This program keeps a count in the memory of the active instance, and passes it on in a file, in place of a database.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Keeps a count in the memory of the active instance, and passes it on in a file, which stands for your database.
+// Keeps a count in the memory of the active instance, and passes it on in a file, in place of a database.
 'use strict';
 const { readFile, writeFile } = require('node:fs/promises');
 const { Service } = require('wamp-service');

@@ -1,4 +1,4 @@
-"""Keeps a count in the memory of the active instance, and passes it on in a file, which stands for your database."""
+"""Keeps a count in the memory of the active instance, and passes it on in a file, in place of a database."""
 
 import asyncio
 from collections.abc import AsyncIterator

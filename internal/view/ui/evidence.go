@@ -92,7 +92,7 @@ func (p *peer) isAwaited() bool {
 	return p.isConnecting() || p.connected && !p.isSilent() && !p.hasFreshProblems() && p.problemPoll.failure == ""
 }
 
-// assessment is what the routers' recent answers show about the cluster. It also changes while nothing arrives.
+// assessment is the state of the cluster according to the routers' recent answers. It also changes while nothing arrives.
 type assessment struct {
 	view.Verdict
 	// reading is true if answers that are not due yet may change the verdict.

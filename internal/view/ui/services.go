@@ -45,7 +45,7 @@ type serviceView struct {
 	worst problemSummary
 }
 
-// stateNoCallee is the state of a service that lacks its only instance, although that is no problem.
+// stateNoCallee is the state of a service that lacks its only instance, without a reported problem.
 const stateNoCallee = "no callee"
 
 type serviceDetail struct {

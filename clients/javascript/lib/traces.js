@@ -22,12 +22,22 @@ const STATUS_CODE = 'rpc.response.status_code';
 const OPERATIONS = { PRODUCER: 'publish', CONSUMER: 'process' };
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 
+// The global in which all copies of OpenTelemetry's API 1.x keep the registered providers.
+const PROVIDERS = Symbol.for('opentelemetry.js.api.1');
+
 /** @type {typeof import('@opentelemetry/api')} */
 let api;
-try {
-  api = require('@opentelemetry/api');
-} catch {
-  // OpenTelemetry is an optional dependency.
+let triedToLoad = false;
+
+/** Loads OpenTelemetry's API once the program has registered a provider. Many programs have it installed, and never use it. */
+function loadApiIfUsed() {
+  if (triedToLoad || !(PROVIDERS in globalThis)) return;
+  triedToLoad = true;
+  try {
+    api = require('@opentelemetry/api');
+  } catch {
+    // OpenTelemetry is an optional dependency.
+  }
 }
 
 /**
@@ -35,6 +45,7 @@ try {
  * @returns {Tracer | undefined}
  */
 function findTracer() {
+  loadApiIfUsed();
   /** @type {any} */
   const provider = api?.trace?.getTracerProvider();
   return provider?.getDelegateTracer ? provider.getDelegateTracer(NAME) : provider?.getTracer(NAME);

@@ -51,8 +51,11 @@ type comparison struct{ ours, peer []float64 }
 func (s *servers) compare(ctx context.Context, r row) (comparison, error) {
 	ctx, cancel := context.WithTimeout(ctx, rowTimeout)
 	defer cancel()
-	if r.kind == lines {
+	switch r.kind {
+	case lines:
 		return s.compareLines(ctx)
+	case loading:
+		return s.compareLoading(ctx)
 	}
 	var sides []measurement
 	for _, nats := range []bool{false, true} {
@@ -71,6 +74,14 @@ func (s *servers) compare(ctx context.Context, r row) (comparison, error) {
 		sides = append(sides, w.measure)
 	}
 	return alternate(s.rounds, sides[0], sides[1])
+}
+
+// runToEnd runs a command, and returns its CPU time.
+func runToEnd(cmd *exec.Cmd) (time.Duration, error) {
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("%s: %w; it printed:\n%s", cmd.Path, err, output)
+	}
+	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
 }
 
 func alternate(rounds int, ours, peer measurement) (comparison, error) {

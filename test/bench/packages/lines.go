@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -39,10 +38,7 @@ func (s *servers) compareLines(ctx context.Context) (comparison, error) {
 			cmd := exec.CommandContext(ctx, program, args...)
 			cmd.Env = s.clientEnv()
 			cmd.Stdin = input
-			if output, err := cmd.CombinedOutput(); err != nil {
-				return 0, fmt.Errorf("%s: %w; it printed:\n%s", program, err, output)
-			}
-			return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
+			return runToEnd(cmd)
 		}
 	}
 	ours := timed(filepath.Join(s.bin, "wamp"), "publish", lineTopic, "--lines")

@@ -20,6 +20,8 @@ const (
 	calls  = "call"
 	events = "event"
 	lines  = "lines"
+	// With loading, a process loads the package and exits.
+	loading = "start and require"
 	// With keywords, a call has its value as a keyword argument. NATS has none, so its clients wrap the value in an object.
 	keywords = "call with keywords"
 	// A stream is one call with many partial results. With NATS, the responder publishes each to the request's inbox.
@@ -56,6 +58,9 @@ func (r row) work() string {
 	if r.kind == lines {
 		return fmt.Sprintf("publish --lines, all of %d lines", lineCount)
 	}
+	if r.kind == loading {
+		return r.kind
+	}
 	text := r.kind + ", " + r.payload
 	if r.kind == calls || r.kind == keywords {
 		text += fmt.Sprintf(", %d in flight", r.inFlight)
@@ -90,7 +95,7 @@ func allRows() []row {
 			add(stream, small, 1, "")
 		}
 	}
-	return append(rows, row{client: commandLine, kind: lines, payload: small})
+	return append(rows, row{client: node, kind: loading}, row{client: commandLine, kind: lines, payload: small})
 }
 
 // record is the element of all payloads but bytes. It takes about 90 bytes in JSON.

@@ -67,3 +67,29 @@ func TestCheckOfARouterAllowsOneCluster(t *testing.T) {
 		t.Errorf("check has failed = %t, want an error with %q:\n%s", failed, want, output)
 	}
 }
+
+func TestCheckOfResourcesWithoutClusterRef(t *testing.T) {
+	const (
+		note = `note: \S+:5: spec.clusterRef: only Kubernetes requires this field.*\n`
+		good = "good: 1 realm, 1 procedure, 1 service\n"
+	)
+	resources := manifest("WampRealm", "name: shop", "realm: shop, anonymous: {role: guest}, roles: [{name: guest}]") +
+		manifest("WampProcedure", "name: pay", "realm: shop, uri: com.pay, invoke: first") +
+		manifest("WampService", "name: stock", "realm: shop, procedures: [{uri: com.stock}]")
+	cluster := manifest("WampCluster", "name: a, namespace: shop", "")
+	for name, c := range map[string]struct{ documents, want string }{
+		"no WampCluster":           {resources, note + good},
+		"one WampCluster":          {resources + cluster, note + good},
+		"a resource that has one":  {strings.Replace(resources, "uri: com.pay", "uri: com.pay, clusterRef: {name: b}", 1), note + good},
+		"a reference that differs": {strings.Replace(resources, "uri: com.pay", "uri: com.pay, clusterRef: {name: b}", 1) + cluster, `warning: \S+:10: .*did you mean a\?\n` + note + "error: 1 warning.*"},
+		"two WampClusters": {
+			resources + cluster + manifest("WampCluster", "name: b", ""),
+			`error: (\S+:(5|10|15): spec.clusterRef: this field is required, because the documents have several WampClusters\n?){3}`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			output, _ := checkOutput(t, "--strict", "-f", file(t, "wamp.yaml", c.documents))
+			expectSections(t, output, c.want)
+		})
+	}
+}

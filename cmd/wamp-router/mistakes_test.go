@@ -48,7 +48,7 @@ func TestCheckExplainsFirstMistakes(t *testing.T) {
 	for _, c := range []struct{ right, wrong, want string }{
 		{"invoke: roundrobin", "invoke: round-robin", `31: spec.invoke: "round-robin" is not valid: must be one of single, roundrobin, random, first, last`},
 		{"uri: com.shop.pay", "uri: com.shop.", `30: spec.uri: "com.shop." is not valid: must be a URI of dot-separated components, without white space and '#', for example com.example.add; a pattern needs match: prefix or wildcard`},
-		{"  clusterRef: {name: wamp}\n", "", `27: spec.clusterRef.name: "" is not valid: must be the name of a WampCluster (a router outside Kubernetes takes any)`},
+		{"clusterRef: {name: wamp}", "clusterRef: {}", `28: spec.clusterRef.name: "" is not valid: must be the name of a WampCluster (a router outside Kubernetes takes any)`},
 		{"timeout: 30s", "timeout: 0s", `32: spec.timeout: "0s" is not valid: must be a duration between 1ms and 24h, for example 30s`},
 		{"timeout: 30s", "failover: {prefer: [pay-0]}", `32: spec.failover.prefer: "[pay-0]" is not valid: prefer may only be set when invoke is first or last`},
 		{"role: guest", "role: gest", `10: spec.anonymous.role: "gest" is not valid: anonymous.role must be listed in roles`},

@@ -24,7 +24,7 @@ type ClusterDocuments struct {
 
 // LoadByCluster is like [LoadDocumentsWithInput] for manifests that may belong to several WampClusters, such as the output
 // of "kubectl get wamp --all-namespaces -o yaml". input may be nil. There is at least one result, unless the error is set
-// because a file, a Secret or a document's kind is invalid.
+// because a file, a Secret or a document's kind is invalid, or a resource beside several WampClusters has no clusterRef.
 func LoadByCluster(name string, input io.Reader, paths []string) ([]ClusterDocuments, error) {
 	files, err := readWithInput(name, input, paths)
 	if err != nil {
@@ -37,6 +37,9 @@ func LoadByCluster(name string, input io.Reader, paths []string) ([]ClusterDocum
 		common.file(f)
 	}
 	groups := groupByCluster(common.deferred)
+	if len(groups) > 1 && groups[1].hasCluster {
+		common.requireClusterRefs()
+	}
 	problems := common.problems
 	results := make([]ClusterDocuments, len(groups))
 	for i, g := range groups {
@@ -60,6 +63,15 @@ func LoadByCluster(name string, input io.Reader, paths []string) ([]ClusterDocum
 	return results, nil
 }
 
+// requireClusterRefs adds a problem for each deferred resource without a clusterRef.
+func (p *parser) requireClusterRefs() {
+	for _, r := range p.deferred {
+		if r.omitsClusterRef() {
+			p.problems = append(p.problems, r.doc.problem(clusterRefPath, "this field is required, because the documents have several WampClusters"))
+		}
+	}
+}
+
 // deferredResource is a WampCluster, WampRealm, WampProcedure or WampService that is not decoded yet.
 type deferredResource struct {
 	file file
@@ -67,6 +79,8 @@ type deferredResource struct {
 }
 
 func (r deferredResource) isCluster() bool { return r.doc.text("kind") == v1alpha1.KindWampCluster }
+
+func (r deferredResource) omitsClusterRef() bool { return !r.isCluster() && r.doc.omitsClusterRef() }
 
 // cluster returns the name of the WampCluster that r is or refers to.
 func (r deferredResource) cluster() types.NamespacedName {
@@ -94,7 +108,7 @@ func groupByCluster(resources []deferredResource) (groups []*clusterGroup) {
 		}
 	}
 	for _, r := range resources {
-		if r.doc.isStored() && len(groupsOf(groups, r.cluster())) == 0 {
+		if r.doc.isStored() && !r.omitsClusterRef() && len(groupsOf(groups, r.cluster())) == 0 {
 			groups = append(groups, &clusterGroup{key: r.cluster()})
 		}
 	}
@@ -103,6 +117,9 @@ func groupByCluster(resources []deferredResource) (groups []*clusterGroup) {
 	}
 	for _, r := range resources {
 		found := groupsOf(groups, r.cluster())
+		if r.omitsClusterRef() {
+			found = groups[:1]
+		}
 		if len(found) == 0 {
 			// With a single group, a reference to another WampCluster is probably a typo, which adviseOnCluster names.
 			if len(groups) > 1 {
@@ -135,7 +152,7 @@ func groupsOf(groups []*clusterGroup, key types.NamespacedName) (found []*cluste
 func (p *parser) group(g *clusterGroup, lacksCluster bool) {
 	for _, r := range g.resources {
 		if lacksCluster {
-			p.docs.warn(r.doc, "spec.clusterRef", "there is no WampCluster %s among the documents", g.name())
+			p.docs.warn(r.doc, clusterRefPath, "there is no WampCluster %s among the documents", g.name())
 		}
 		if conflict := reportedConflict(r.doc); conflict != "" {
 			p.docs.warn(r.doc, "status.conditions", "%s is not served: %s", r.doc.title(), conflict)

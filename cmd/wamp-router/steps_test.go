@@ -36,6 +36,7 @@ func TestCheckNamesUpgradeSteps(t *testing.T) {
 		inShop   = "clusterRef: {name: wamp, namespace: shop}, realm: shop, "
 		guests   = "anonymous: {role: guest}, roles: [{name: guest}]"
 		ownURIs  = "roles: [{name: user, permissions: [{uri: 'com.{authid}.', match: prefix, allow: [call]}]}]"
+		egress   = "egress: {allow: [{host: pay.test}]}"
 		loopback = "admin: {listen: '127.0.0.1:9090'}\n"
 		local    = loopback + "cluster: {name: shop, gossip: '127.0.0.1:7946', links: '127.0.0.1:7947'}"
 		peers    = "apiVersion: wamp-operator.io/v1alpha1\nkind: RouterPeers\nreplicas: 3\n"
@@ -44,6 +45,9 @@ func TestCheckNamesUpgradeSteps(t *testing.T) {
 	shop := func(spec string) string { return manifest("WampRealm", "name: shop, namespace: shop", inShop+spec) }
 	procedure := func(spec string) string {
 		return manifest("WampProcedure", "name: pay, namespace: shop", inShop+"uri: com.pay, "+spec)
+	}
+	service := func(spec string) string {
+		return manifest("WampService", "name: pay, namespace: shop", inShop+"procedures: [{uri: com.pay}], "+spec)
 	}
 	open := shop(guests)
 	for _, c := range []struct {
@@ -97,67 +101,31 @@ spec: {minReplicas: 1, maxReplicas: 5, scaleTargetRef: {kind: WampCluster, name:
 			newPeers: peers,
 		},
 		{
-			name: "failover under Majority", documents: procedure("invoke: first, failover: {}") + cluster("partitionPolicy: Majority") + open,
-			want: `note: \S+wamp.yaml:5: spec.failover: WampProcedure pay is exclusive.*set failover.exclusive to false`,
-			from: "failover: {}", to: "failover: {exclusive: false}",
+			name:      "a procedure that is not idempotent in a service that is",
+			documents: procedure("invoke: first, idempotent: false") + service("idempotent: true") + open,
+			want:      `note: \S+wamp.yaml:5: spec.idempotent: this false overrides the true of WampService pay: leave the field out`,
+			from:      ", idempotent: false", to: "",
 		},
 		{
-			name: "a short timeout under roundrobin", documents: procedure("invoke: roundrobin, timeout: 1s") + open,
-			want: `note: \S+wamp.yaml:5: spec.timeout: with Majority, a pool's calls can wait up to 2s.*raise the timeout`,
-			from: "timeout: 1s", to: "timeout: 2s",
+			name:      "a procedure without reroute in a service that has it",
+			documents: procedure("invoke: first, reroute: false") + service("reroute: true") + open,
+			want:      `note: \S+wamp.yaml:5: spec.reroute: this false overrides the true of WampService pay: leave the field out`,
+			from:      ", reroute: false", to: "",
 		},
 		{
-			name: "a short timeout under the cluster's rotation", documents: procedure("invoke: roundrobin, rotation: Cluster, timeout: 1s") + open,
-			want: `note: \S+wamp.yaml:5: spec.timeout: with Majority`,
-			from: "rotation: Cluster", to: "rotation: Replica",
+			name: "an HTTP service with retries", documents: procedure("invoke: random, http: {url: 'https://pay.test', retries: 5}") + cluster(egress) + open,
+			want: `note: \S+wamp.yaml:5: spec.http: a 503 without Retry-After is not retried.*send that header`,
+			from: "invoke: random", to: "invoke: random, idempotent: false",
 		},
 		{
-			name:      "a short timeout under LeastBusy",
-			documents: manifest("WampService", "name: pay", inShop+"invoke: random, selection: {by: LeastBusy}, timeout: 1s, procedures: [{uri: com.pay}]") + cluster("replicas: 3") + open,
-			want:      `note: \S+wamp.yaml:5: spec.timeout: with Majority.*set partitionPolicy: AllSides`,
-			from:      "replicas: 3", to: "partitionPolicy: AllSides",
+			name: "an HTTP service with reroute", documents: procedure("invoke: random, http: {url: 'https://pay.test'}, reroute: true") + cluster(egress) + open,
+			want: `note: \S+wamp.yaml:5: spec.http: a 503 without Retry-After is not retried.*set idempotent: true`,
+			from: "invoke: random", to: "invoke: random, idempotent: true",
 		},
 		{
-			name:      "a short timeout of a service's entry",
-			documents: manifest("WampService", "name: pay", inShop+"invoke: roundrobin, procedures: [{uri: com.pay, timeout: 500ms}]") + open,
-			want:      `note: \S+wamp.yaml:5: spec.procedures\[0\].timeout: with Majority`,
-			from:      "500ms", to: "5s",
-		},
-		{
-			name:      "a short timeout of a procedure in a service",
-			documents: procedure("invoke: roundrobin, timeout: 1s") + manifest("WampService", "name: pay", inShop+"invoke: roundrobin, procedures: [{uri: com.pay}]") + open,
-			want:      `note: \S+wamp.yaml:5: spec.timeout: with Majority`,
-			from:      "timeout: 1s", to: "timeout: 5s",
-		},
-		{
-			name: "a declared authorizer", documents: procedure("invoke: single") + shop("anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay}}]"),
-			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay has no callee, each request waits.*set hold: 0s`,
-			from: "invoke: single", to: "hold: 0s",
-		},
-		{
-			name: "an authorizer that a prefix declares in another realm",
-			documents: procedure("match: prefix") + open + manifest("WampRealm", "name: club, namespace: shop",
-				"clusterRef: {name: wamp}, realm: club, anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay.allow, realm: shop}}]"),
-			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay.allow has no callee`,
-			from: "match: prefix", to: "match: prefix, hold: 10s",
-		},
-		{
-			name: "an authorizer that gets a declaration of its own below a prefix",
-			documents: procedure("match: prefix") + shop("anonymous: {role: guest}, roles: [{name: guest, authorizer: {procedure: com.pay.allow}}]") +
-				manifest("WampProcedure", "name: allow, namespace: shop", inShop+"uri: com.other, hold: 0s"),
-			want: `note: \S+wamp.yaml:5: spec.hold: while the authorizer com.pay.allow has no callee`,
-			from: "com.other", to: "com.pay.allow",
-		},
-		{
-			name: "a drained procedure under single", documents: procedure("traffic: [{instances: a, percent: 0}]") + open,
-			want: `note: \S+wamp.yaml:5: spec.traffic: with invoke: single, another instance takes over`,
-			from: "instances: a", to: "instances: '*'",
-		},
-		{
-			name:      "a drained service under single",
-			documents: manifest("WampService", "name: pay", inShop+"invoke: single, procedures: [{uri: com.pay}], traffic: [{instances: a, percent: 0}]") + open,
-			want:      `note: \S+wamp.yaml:5: spec.traffic: with invoke: single, another instance takes over`,
-			from:      "instances: a", to: "instances: '*'",
+			name: "an anonymous realm behind a load balancer without TLS", documents: open + cluster("service: {type: LoadBalancer}"),
+			want: `note: \S+wamp.yaml:5: spec.anonymous: a page at http:// .*list its origin in spec.listener.webSocket.allowedOrigins`,
+			from: "LoadBalancer}", to: "LoadBalancer}, listener: {webSocket: {allowedOrigins: ['http://shop.example.com']}}",
 		},
 		{
 			name: "POD_NAMESPACE of another namespace", documents: cluster("pod: {env: [{name: POD_NAMESPACE, value: other}]}") + open,
@@ -246,29 +214,9 @@ spec: {minReplicas: 1, maxReplicas: 5, scaleTargetRef: {kind: WampCluster, name:
 			from: "0.0.0.0", to: "192.0.2.1",
 		},
 		{
-			name: "a low messageBurst", documents: cluster("limits: {messagesPerSecond: 100, messageBurst: 10}") + open,
-			want: `note: \S+wamp.yaml:5: spec.limits.messageBurst: an HTTP client gets 429 beyond 10 requests.*raise or remove`,
-			from: "messageBurst: 10", to: "messageBurst: 100",
-		},
-		{
-			name: "a router's low messageBurst", documents: open, router: loopback + "limits: {messagesPerSecond: 100, messageBurst: 10}",
-			want: `note: \S+router.yaml:5: limits.messageBurst: an HTTP client gets 429`,
-			from: ", messageBurst: 10", to: "",
-		},
-		{
 			name: "a low GOMEMLIMIT", documents: cluster("pod: {resources: {limits: {memory: 1Gi}}, env: [{name: GOMEMLIMIT, value: 256MiB}]}") + open,
 			want: `note: \S+wamp.yaml:5: spec.pod.env\[0\]: routers refuse connections .* GOMEMLIMIT \(256MiB\).*remove the variable, or raise it`,
 			from: "256MiB", to: "900MiB",
-		},
-		{
-			name: "a collector without a port", documents: cluster("tracing: {endpoint: 'http://collector'}") + open,
-			want: `note: \S+wamp.yaml:5: spec.tracing.endpoint: .*port 4317.*http://collector:4317 or http://collector:443`,
-			from: "http://collector", to: "http://collector:443",
-		},
-		{
-			name: "a router's collector without a port", documents: open, router: loopback + "tracing: {endpoint: 'http://collector'}",
-			want: `note: \S+router.yaml:5: tracing.endpoint: .*port 4317`,
-			from: "http://collector", to: "https://collector",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -1,24 +1,17 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"net"
-	"net/url"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
-	"github.com/wamp-operator/wamp-operator/internal/pattern"
-	"github.com/wamp-operator/wamp-operator/internal/rules/callsettings"
 	"github.com/wamp-operator/wamp-operator/internal/rules/services"
 )
 
@@ -38,8 +31,6 @@ func RouterNotes(path string, cfg *v1alpha1.RouterConfiguration) (notes []string
 		note("admin.tokenFile", "without a token, wamp status, top and ui get 401 from another host or from outside the router's container: "+
 			"set admin.tokenFile, and pass --admin-token-file to them")
 	}
-	noteBurst(note, "limits", &cfg.Limits)
-	noteCollectorPort(note, "tracing", cfg.Tracing)
 	return notes
 }
 
@@ -49,8 +40,7 @@ func (p *parser) noteEffects() {
 		return
 	}
 	docs := p.docs
-	index := services.NewIndex(docs.Services, docs.Procedures)
-	authorizers := docs.heldAuthorizers()
+	index := services.NewIndex(docs.Services, nil)
 	for _, from := range p.userDocuments {
 		if p.deniedByRealm[from.object] {
 			continue
@@ -59,30 +49,18 @@ func (p *parser) noteEffects() {
 		switch o := from.object.(type) {
 		case *v1alpha1.WampCluster:
 			noteAvailable(note, o)
-			noteBurst(note, "spec.limits", &o.Spec.Limits)
-			noteCollectorPort(note, "spec.tracing", o.Spec.Tracing)
 			noteGoMemoryLimit(note, &o.Spec.Pod)
 			docs.checkPodNamespace(from.doc, o)
 			for _, autoscaler := range p.autoscalers {
 				docs.noteAutoscaler(autoscaler, o)
 			}
+		case *v1alpha1.WampRealm:
+			noteAnonymousPages(note, o, docs.Cluster)
 		case *v1alpha1.WampProcedure:
-			// A WampService decides on the failover of the procedures that it selects.
-			service, spec := index.Lookup(o.Spec.Realm, o.Spec.Match, o.Spec.URI)
-			if service == nil {
-				spec = o.Spec
-				noteExclusive(note, o, docs.Cluster)
-				noteDrain(note, o.Spec.Invoke, o.Spec.Traffic)
-				noteHeldAuthorizer(note, &o.Spec, authorizers[o.Spec.Realm])
-			}
-			docs.noteShortTimeout(note, "spec.timeout", o.Spec.Timeout, &spec)
-		case *v1alpha1.WampService:
-			noteDrain(note, o.Spec.Invoke, &o.Spec.Traffic)
-			spec := o.Spec.ProcedureSpec()
-			docs.noteShortTimeout(note, "spec.timeout", o.Spec.Timeout, &spec)
-			for i := range o.Spec.Procedures {
-				docs.noteShortTimeout(note, fmt.Sprintf("spec.procedures[%d].timeout", i), o.Spec.Procedures[i].Timeout, &spec)
-			}
+			service, inherited := index.Lookup(o.Spec.Realm, o.Spec.Match, o.Spec.URI)
+			noteOptOut(note, "idempotent", o.Spec.Idempotent, inherited.Idempotent, service)
+			noteOptOut(note, "reroute", o.Spec.Reroute, inherited.Reroute, service)
+			noteHTTPRetries(note, &o.Spec)
 		}
 	}
 }
@@ -112,100 +90,35 @@ func (d *Documents) noteAutoscaler(autoscaler *document, cluster *v1alpha1.WampC
 	}
 }
 
-// noteExclusive names the price of the default of failover.exclusive in a cluster that states Majority. cluster may be nil.
-func noteExclusive(note noteFunc, procedure *v1alpha1.WampProcedure, cluster *v1alpha1.WampCluster) {
-	if cluster == nil || cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority || *cluster.Spec.Replicas < 2 {
+// noteAnonymousPages adds a note if pages outside Kubernetes can reach an anonymous realm without TLS, and no origin is listed.
+// cluster may be nil.
+func noteAnonymousPages(note noteFunc, realm *v1alpha1.WampRealm, cluster *v1alpha1.WampCluster) {
+	if realm.Spec.Anonymous == nil || cluster == nil {
 		return
 	}
-	if procedure.Spec.Exclusive(v1alpha1.PartitionMajority) && procedure.Spec.Failover.Exclusive == nil {
-		note("spec.failover", "WampProcedure %s is exclusive, so its standby takes over from a killed router after about a second: "+
-			"set failover.exclusive to false for a quicker take-over, or to true to confirm", procedure.Name)
+	spec := &cluster.Spec
+	isExposed := spec.Service.Type == corev1.ServiceTypeLoadBalancer || spec.Service.Type == corev1.ServiceTypeNodePort
+	if isExposed && spec.Listener.TLS == nil && len(spec.Listener.WebSocket.AllowedOrigins) == 0 {
+		note("spec.anonymous", "a page at http:// with a public host name cannot log in anonymously: "+
+			"list its origin in spec.listener.webSocket.allowedOrigins of WampCluster %s, or use TLS", cluster.Name)
 	}
 }
 
-// noteDrain adds a note for a drain under the policy single that does not cover all instances.
-func noteDrain(note noteFunc, invoke v1alpha1.InvocationPolicy, traffic *v1alpha1.Traffic) {
-	drained := traffic.Shares() // single allows no percentage but 0
-	drainsAll := slices.ContainsFunc(drained, func(share v1alpha1.TrafficShare) bool { return share.Instances == "*" })
-	if invoke == v1alpha1.InvokeSingle && len(drained) > 0 && !drainsAll {
-		note("spec.traffic", `with invoke: single, another instance takes over from a drained one, and stays active after the drain: to stop all calls, write instances: "*"`)
+// noteOptOut adds a note if a WampProcedure turns a setting of its service off. service is nil if nothing is inherited.
+func noteOptOut(note noteFunc, field string, own, inherited *bool, service *v1alpha1.WampService) {
+	if own != nil && !*own && ptr.Deref(inherited, false) {
+		note("spec."+field, "this false overrides the true of WampService %s: leave the field out to inherit that value", service.Name)
 	}
 }
 
-// ownerLossWait is how long, under Majority, a call can wait for a new owner of its procedure after a router was lost.
-const ownerLossWait = 2 * time.Second
-
-// noteShortTimeout adds a note if a call of a procedure with the settings in spec can time out while it waits for a new owner.
-// timeout may be nil.
-func (d *Documents) noteShortTimeout(note noteFunc, field string, timeout *metav1.Duration, spec *v1alpha1.WampProcedureSpec) {
-	if timeout == nil || timeout.Duration >= ownerLossWait || !ownerChoosesCallee(spec) {
+// noteHTTPRetries adds a note if a procedure asks for retries, but does not state whether its HTTP service is idempotent.
+func noteHTTPRetries(note noteFunc, spec *v1alpha1.WampProcedureSpec) {
+	if spec.HTTP == nil || spec.Idempotent != nil {
 		return
 	}
-	if c := d.Cluster; c == nil || c.Spec.PartitionPolicy != v1alpha1.PartitionAllSides && *c.Spec.Replicas > 2 {
-		note(field, "with Majority, a pool's calls can wait up to %v after a router was lost, and then time out: "+
-			"raise the timeout, or set partitionPolicy: AllSides in the WampCluster", ownerLossWait)
-	}
-}
-
-// ownerChoosesCallee reports whether all calls pass through the router that owns the procedure.
-func ownerChoosesCallee(spec *v1alpha1.WampProcedureSpec) bool {
-	if spec.Selection != nil {
-		return spec.Selection.By == v1alpha1.SelectLeastBusy
-	}
-	return spec.Invoke == v1alpha1.InvokeRoundRobin && spec.Rotation != v1alpha1.RotationReplica
-}
-
-// authorizersByRealm maps a realm's name to the URIs of the authorizers that are registered in it.
-func authorizersByRealm(realms []*v1alpha1.WampRealm) map[string][]string {
-	uris := map[string][]string{}
-	for _, realm := range realms {
-		for i := range realm.Spec.Roles {
-			if a := realm.Spec.Roles[i].Authorizer; a != nil {
-				name := cmp.Or(a.Realm, realm.Spec.Realm)
-				uris[name] = append(uris[name], a.Procedure)
-			}
-		}
-	}
-	return uris
-}
-
-// heldAuthorizers is like authorizersByRealm, but returns only those whose calls wait for a callee because a WampProcedure
-// states no hold.
-func (d *Documents) heldAuthorizers() map[string][]string {
-	authorizers := authorizersByRealm(d.Realms)
-	declarations := callsettings.Declarations(d.Services, d.Procedures)
-	hasDefaultHold := func(declared callsettings.Declaration) bool { return declared.HasDefaultHold }
-	for realm, uris := range authorizers {
-		all := callsettings.NewRealm(declarations[realm])
-		stated := callsettings.NewRealm(slices.DeleteFunc(slices.Clone(declarations[realm]), hasDefaultHold))
-		authorizers[realm] = slices.DeleteFunc(uris, func(uri string) bool { return all.Lookup(uri, nil).Hold <= stated.Lookup(uri, nil).Hold })
-	}
-	return authorizers
-}
-
-// noteHeldAuthorizer names the price of the default of hold for a procedure that declares one of the authorizers.
-func noteHeldAuthorizer(note noteFunc, spec *v1alpha1.WampProcedureSpec, authorizers []string) {
-	name := callsettings.NameOf(spec.Match, spec.URI)
-	i := slices.IndexFunc(authorizers, func(uri string) bool { return pattern.Matches(name.Match, name.URI, uri) })
-	if i >= 0 && spec.Hold == nil && spec.HTTP == nil {
-		note("spec.hold", "while the authorizer %s has no callee, each request waits 5 s before it is refused: "+
-			"set hold: 0s so that only the first one waits, or hold: %v to confirm", authorizers[i], v1alpha1.DefaultServiceHold)
-	}
-}
-
-func noteBurst(note noteFunc, field string, limits *v1alpha1.Limits) {
-	burst := ptr.Deref(limits.MessageBurst, 0)
-	if rate := ptr.Deref(limits.MessagesPerSecond, 0); burst > 0 && burst < rate {
-		note(field+".messageBurst", "an HTTP client gets 429 beyond %d requests at once, although messagesPerSecond is %d: raise or remove messageBurst", burst, rate)
-	}
-}
-
-func noteCollectorPort(note noteFunc, field string, tracing *v1alpha1.Tracing) {
-	if tracing == nil {
-		return
-	}
-	if u, err := url.Parse(tracing.Endpoint); err == nil && u.Scheme == "http" && u.Port() == "" {
-		note(field+".endpoint", "without a port, spans go to port 4317: write the collector's port, as in http://%s:4317 or http://%[1]s:443", u.Host)
+	if ptr.Deref(spec.HTTP.Retries, 0) > 0 || ptr.Deref(spec.Reroute, false) {
+		note("spec.http", "a 503 without Retry-After is not retried, because the request may have run: "+
+			"send that header and set idempotent: false to confirm, or set idempotent: true")
 	}
 }
 

@@ -14,5 +14,6 @@ spec:
   realm: realm1
   uri: com.prices.quote
   invoke: roundrobin
+  idempotent: true
   http:
     url: http://localhost:9000/quote

@@ -4,10 +4,11 @@ import "github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 
 // With partitionPolicy Majority, a router without links is gone only after LeaseExpiry, and all calls of its rotations would wait
 // that long. Broken links alone do not allow a faster take-over: a router that has not noticed them still gives turns to its own
-// callees, beside the new owner. So its slots move early only if its host reports that the process has exited.
+// callees, beside the new owner. So its slots move early only if its host reports that the process has exited, in a way that a
+// firewall's resets do not; see link.Mesh.HasExited.
 //
-// A firewall can feign that report. The router then gives up its slots when it sees its links break; see Machine.LinkDown. All that
-// needs exclusion, such as the registration of a single procedure, still waits until the router is gone.
+// The exit of a proxy in front of the router looks the same. But that router sees its links break too, and gives up its slots; see
+// Machine.LinkDown. All that needs exclusion, such as the registration of a single procedure, still waits until the router is gone.
 
 // requestExitCheck asks the Machine's caller once whether p has exited, when no router has had a link to p for GoneAfter.
 func (m *Machine) requestExitCheck(p *Peer) {
@@ -21,7 +22,7 @@ func (m *Machine) requestExitCheck(p *Peer) {
 // MemberExited records that the process of a member in Output.ExitChecks has exited.
 func (m *Machine) MemberExited(id member.ID) {
 	if p := m.Peer(id); p != nil && p.exitChecked {
-		m.logger.Info("router has exited: its port refuses connections", "member", id)
+		m.logger.Info("router has exited: its host has closed its connections and its port", "member", id)
 		p.exited = true
 		m.membershipChanged = true
 	}

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
-	"syscall"
 	"time"
-
-	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
 
 const (
@@ -56,18 +53,4 @@ func dialWithin(ctx context.Context, f Dialer, addr string) (net.Conn, error) {
 func isTimeout(err error) bool {
 	failure, ok := errors.AsType[net.Error](err)
 	return ok && failure.Timeout()
-}
-
-// HasExited reports whether the host of a member refuses connections to the member's port. That port stays open while the process
-// exists, even if it is paused. It blocks for at most DialWait.
-func (m *Mesh) HasExited(id member.ID) bool {
-	addr := m.Address(id)
-	if addr == "" {
-		return false
-	}
-	conn, err := dialWithin(m.ctx, m.dialer, addr)
-	if err == nil {
-		_ = conn.Close()
-	}
-	return errors.Is(err, syscall.ECONNREFUSED)
 }

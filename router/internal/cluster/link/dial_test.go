@@ -2,9 +2,7 @@ package link
 
 import (
 	"context"
-	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -57,26 +55,4 @@ func TestDialClosesSurplusConnections(t *testing.T) {
 			t.Errorf("%d connections are open, want 1", got)
 		}
 	})
-}
-
-// A listener that accepts nothing stands for a paused process.
-func TestMemberHasExitedOnlyIfItsPortIsClosed(t *testing.T) {
-	own, ownErr := net.Listen("tcp", "127.0.0.1:0")
-	other, otherErr := net.Listen("tcp", "127.0.0.1:0")
-	if err := errors.Join(ownErr, otherErr); err != nil {
-		t.Fatal(err)
-	}
-	mesh := NewMesh(Hello{From: "b.1"}, own, nil, tcp{}, slog.New(slog.DiscardHandler), func(*Link) {}, nil)
-	defer mesh.Close()
-	mesh.Connect("a.1", "a", other.Addr().String())
-	if mesh.HasExited("a.1") {
-		t.Error("HasExited = true for a member that listens, want false")
-	}
-	_ = other.Close()
-	if !mesh.HasExited("a.1") {
-		t.Error("HasExited = false for a member whose port is closed, want true")
-	}
-	if mesh.HasExited("c.1") {
-		t.Error("HasExited = true for a member without an address, want false")
-	}
 }

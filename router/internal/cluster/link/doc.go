@@ -22,6 +22,8 @@
 // A link also breaks when only one of its connections delivers (deadconn.go). If large packets are the cause, the next
 // link avoids that path (padding.go).
 //
+// A further, idle connection shows whether the process behind a broken link has exited (lifeline.go).
+//
 // Keys can be replaced while the router runs (keys.go).
 //
 // # The reader

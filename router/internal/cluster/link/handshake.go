@@ -46,6 +46,8 @@ type Hello struct {
 	RelayedBy string `cbor:"10,keyasint,omitempty"`
 	// Move is true if this connection replaces a relayed connection of the existing link whose number is Link.
 	Move bool `cbor:"11,keyasint,omitempty"`
+	// Lifeline is true if this connection belongs to no link, and only shows when the receiver exits; see lifeline.go.
+	Lifeline bool `cbor:"15,keyasint,omitempty"`
 }
 
 // versions returns the protocol versions that the sender supports.

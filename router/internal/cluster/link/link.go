@@ -49,6 +49,8 @@ type Link struct {
 	Ended           chan struct{} // closed when Run returns
 	once            sync.Once
 	reason          error
+	// lifeline is the latest lifeline to the other router, or nil if that router accepts none.
+	lifeline atomic.Pointer[lifeline]
 }
 
 // FromConns returns a link over connections whose handshake is complete.

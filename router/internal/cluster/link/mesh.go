@@ -48,6 +48,7 @@ type Mesh struct {
 	dials     map[member.ID]time.Time // maps each member that is dialed to when it was forgotten, or to the zero time
 	addresses map[member.ID]string    // maps each member to the address where it accepts links
 	active    map[*Link]struct{}
+	watched   map[member.ID]*Link // the latest link to each member, while it has a lifeline
 }
 
 // NewMesh returns a mesh that accepts links on ln. The callback serve must serve a link until it breaks. The callback
@@ -57,7 +58,7 @@ func NewMesh(self Hello, ln net.Listener, config *tls.Config, f Dialer, logger *
 	l := &Mesh{
 		self: self, listener: ln, tls: config, dialer: f, logger: logger, serve: serve, possibleRelays: through, ctx: ctx, stop: stop,
 		unpaired: map[Hello]*stream{}, dials: map[member.ID]time.Time{}, addresses: map[member.ID]string{},
-		relays: newRelays(), active: map[*Link]struct{}{},
+		relays: newRelays(), active: map[*Link]struct{}{}, watched: map[member.ID]*Link{},
 	}
 	l.wg.Go(l.accept)
 	return l
@@ -158,10 +159,17 @@ func (m *Mesh) run(link *Link) {
 		return
 	}
 	m.active[link] = struct{}{}
+	watching, stopWatching := context.WithCancel(m.ctx)
+	if link.Version() >= member.LifelineProtocol {
+		link.lifeline.Store(newLifeline())
+		m.watched[link.To] = link
+		m.wg.Go(func() { m.watch(watching, link) })
+	}
 	m.mu.Unlock()
 	link.starvation = &m.starvation
 	link.paddings = &m.paddings
 	m.serve(link)
+	time.AfterFunc(DialWait, stopWatching) // HasExited is asked after the link has broken
 	m.mu.Lock()
 	delete(m.active, link)
 	m.mu.Unlock()
@@ -246,6 +254,13 @@ func (m *Mesh) handshake(conn net.Conn) error {
 			m.sendLargePing(h.Relay)
 		}
 		return m.relay(s, &h, welcome, refuse)
+	}
+	if h.Lifeline {
+		if err := s.accept(welcome); err != nil {
+			return err
+		}
+		_ = s.awaitEnd(m.ctx) // only the side that has dialed draws a conclusion from the end
+		return nil
 	}
 	m.paddings.set(h.From, h.Replica, len(received.Padding))
 	welcome.Padding = m.paddings.of(h.From, h.Replica)
@@ -339,7 +354,7 @@ func (m *Mesh) refusal(h *Hello) string {
 		return fmt.Sprintf("it belongs to cluster %q, this router to %q", h.Cluster, m.self.Cluster)
 	case h.To != m.self.From:
 		return fmt.Sprintf("it looks for router %q, this is %q", h.To, m.self.From)
-	case h.From >= m.self.From && h.Relay == "":
+	case h.From >= m.self.From && h.Relay == "" && !h.Lifeline:
 		return fmt.Sprintf("of %q and %q the first dials", m.self.From, h.From)
 	}
 	return ""

@@ -52,7 +52,7 @@ func (w *simCluster) pauseUntilReplaced() {
 }
 
 // resetAllLinksOfRandomRouter resets the links of a router and cuts it off for a while, which the others cannot tell from its death
-// by their links. The firewall either refuses new connections, or drops them. In the second case the router may notice late.
+// by their links. Either a proxy in front of it has exited, or a firewall has reset them. Then the router may notice late.
 func (w *simCluster) resetAllLinksOfRandomRouter() {
 	s := w.net
 	n := w.randomIdleRouter()

@@ -34,7 +34,7 @@ type simNode struct {
 	dialing map[member.ID]bool
 	knows   map[*simNode]bool // the members that gossip considers alive
 	dead    bool
-	// vanished is true if the member's host has died with it. rejects is true while a firewall refuses connections to the member.
+	// vanished is true if the member's host has died with it. rejects is true while a proxy in front of the member is down.
 	vanished, rejects bool
 
 	// The member's clock is ahead by skew, and gains drift every second.

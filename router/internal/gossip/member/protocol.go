@@ -14,4 +14,6 @@ const (
 	// SilenceProtocol is the first version in which routers tell each other of silent callees, and probe the host of a callee,
 	// or the older sessions of a client with a testament, for another router.
 	SilenceProtocol = 10
+	// LifelineProtocol is the first version in which routers accept lifelines; see package link.
+	LifelineProtocol = 10
 )

@@ -29,6 +29,8 @@ type flow struct {
 	broken   *reset
 	stopped  bool // the network drops this direction permanently
 	aborted  bool // the network has reset both ends
+	// rejected is the only end that a firewall has reset, or nil.
+	rejected *Host
 	// lose, if not nil, selects the next write that vanishes; see Connection.LoseWrite.
 	lose []byte
 	// sourcePort and dialedPort are set only in the flow that starts at the dialing side.
@@ -104,7 +106,7 @@ func (f *flow) reset(by, to *Host) {
 // failed reports whether a reset has reached the given end of the connection. If a reset is in transit, failed also
 // returns its arrival time.
 func (f *flow) failed(end *Host) (bool, time.Time) {
-	if f.aborted {
+	if f.aborted || f.rejected == end {
 		return true, time.Time{}
 	}
 	r := f.broken
@@ -241,8 +243,8 @@ func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	f.unread += n
 	f.countSegment()
 	f.net.sent[direction{f.from.ip, f.to.ip}] += n
-	// The receiving host answers with a reset if it has restarted or has closed its end of the connection.
-	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || f.readEnd && f.passes()) {
+	// The receiving host answers with a reset if it has restarted, or its end of the connection is closed.
+	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || (f.readEnd || f.to.gone) && f.passes()) {
 		f.reset(now, f.from)
 	}
 	return n, 0, nil
@@ -415,6 +417,9 @@ func (h *Host) tryConnect(address string) (conn net.Conn, after time.Duration, e
 		}
 	}
 	to, port := n.at(address)
+	if to != nil && n.path(h, to).rejects {
+		return nil, n.transit(), syscall.ECONNREFUSED
+	}
 	if to == nil || !n.passes(h, to) || !n.passes(to, h) || n.path(h, to).blocks(port) {
 		return nil, -1, nil
 	}

@@ -20,6 +20,8 @@ type Path struct {
 	BytesPerSecond int
 	// BlockedPort, if not 0, is a port to which packets and connection attempts are dropped, as a firewall does.
 	BlockedPort int
+	// rejects is true if connection attempts are refused; see Net.Reject.
+	rejects bool
 }
 
 func (p Path) drops(size int) bool { return p.MTU > 0 && size > p.MTU }
@@ -39,6 +41,23 @@ func (n *Net) SetPath(from, to string, path Path) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.paths[direction{from, to}] = path
+}
+
+// Reject separates two hosts until Heal, like a firewall that sends resets only to the host from. Its ends of their connections
+// fail, and its new connections are refused. The other host hears nothing.
+func (n *Net) Reject(from, to string) {
+	n.Split([]string{from}, []string{to})
+	n.SetPath(from, to, Path{rejects: true})
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for f := range n.flows {
+		if f.from.ip == from && f.to.ip == to {
+			f.rejected = f.from
+			f.back.rejected = f.from
+			wake(f.room)
+			wake(f.back.readable)
+		}
+	}
 }
 
 func (n *Net) path(from, to *Host) Path { return n.paths[direction{from.ip, to.ip}] }

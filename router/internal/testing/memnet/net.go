@@ -186,14 +186,20 @@ func (h *Host) Resume() {
 	h.parked = nil
 }
 
-// Kill ends the process of a host. If dark is true, the host goes silent. If not, it resets its connections.
+// Kill ends the process of a host. If dark is true, the host goes silent. If not, it closes its idle connections, and resets
+// those with data on the way.
 func (h *Host) Kill(dark bool) {
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	h.gone, h.dark = true, dark
 	for f := range n.flows {
-		if f.from == h && !dark {
+		switch {
+		case f.from != h || dark:
+		case len(f.segments)+len(f.back.segments) == 0:
+			f.writeEnd = true
+			f.push(nil)
+		default:
 			f.reset(h, f.to)
 		}
 		wake(f.readable)

@@ -75,7 +75,8 @@ func (s setup) withEachPolicy(t *testing.T, test func(c *testCluster)) {
 	}
 }
 
-// connections returns the link connections that router a has opened to router b. The control connection of a link comes first.
+// connections returns the connections that router a has opened to router b: a link's control connection, its connection for calls, and
+// the lifeline.
 func (c *testCluster) connections(a, b int) []memnet.Connection {
 	return c.Net.Connections(c.IP(a), c.IP(b), memnet.LinksPort)
 }

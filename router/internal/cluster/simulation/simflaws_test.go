@@ -142,6 +142,8 @@ func TestSimulationNoticesEachPlantedFlawOfMajority(t *testing.T) {
 		"pools wait for a killed router":                   {flaw.AwaitsExitedOwner, runKilledRouter, "want a result within"},
 		"a router without links is replaced at once":       {flaw.ReplacesLiveOwner, runLostLinks, "P2"},
 		"the callee of a pool stays in a minority":         {flaw.PoolStaysInMinority, runPoolInMinority, "sends its callee away"},
+		"a short outage scatters parked calls":             {flaw.ScattersParkedCalls, runSteadyCallers, "P7"},
+		"a relayed link sorts calls by procedure":          {flaw.UnorderedAfterOutage, runSteadyCallers, "P7"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			flaw.Plant(t, c.flaw)

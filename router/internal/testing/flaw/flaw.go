@@ -36,6 +36,7 @@ const (
 	StarvedOwnerStops    // defect: a router chooses no callees while the confirmations of its heartbeats are late
 	AwaitsExitedOwner    // defect: the rotations of a killed router move only when its majority has expired
 	ReplacesLiveOwner    // defect: the rotations of a router move as soon as no router has a link to it
+	TrustsResets         // defect: a router counts as exited if its connections were reset, and new ones are refused
 	PoolStaysInMinority  // defect: a minority keeps the callees of roundrobin, whose calls it refuses
 
 	// Defects in the choice of a callee.
@@ -55,10 +56,12 @@ const (
 	OvertakesRefusedCall     // defect: calls that follow a refused call are delivered ahead of it
 	ResendsWithCallsInFlight // defect: after a refusal, a queue sends again without waiting for its calls in flight
 	EarlyPathSwitch          // defect: calls take a new path while earlier calls may still be refused on the old path
+	ScattersParkedCalls      // defect: the calls that wait at a paused callee return one by one, and later calls pass them
 	ReroutesOnFullConnection // defect: a call that was refused because its callee's connection was full goes to another callee
 
 	// Defects in the order of calls across procedures.
 	NoCrossProcedureOrdering // defect: a call overtakes an earlier call to another procedure of the same callee
+	UnorderedAfterOutage     // defect: calls that have waited for a link leave procedure by procedure
 	NoPatternQueueMerge      // defect: a pattern's queue sends calls before it has collected the calls queued under their own URIs
 
 	// Defects in the queue at a callee.

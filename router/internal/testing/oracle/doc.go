@@ -14,7 +14,8 @@
 // No counter may fall, and the gauges of calls and sessions have to return to 0.
 //
 // TestMajorityCostsOnlyWhatItMust generates the faults that only the default policy has to tell apart, such as a short outage, a
-// killed router and starved routers. It also judges how long calls wait, and that a replaced callee gets none.
+// killed router, a firewall that feigns one, and starved routers. It also judges how long calls wait, and that a replaced callee
+// gets none.
 //
 // TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate, regardless of
 // the answers. It judges how much of the capacity goes to successful calls, and whether modest callers are served.

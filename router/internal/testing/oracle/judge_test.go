@@ -62,7 +62,7 @@ func (r *run) newJudge() *judge.Judge {
 			return !onOnePath && r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
 		Waited: func(inv *judge.Invocation, later *judge.Call) bool {
-			return r.mayStillWait(callOf(inv.Call), callOf(later))
+			return r.mayStillWait(callOf(inv.Call), callOf(later)) && !r.overtakenAfterOutage(callOf(inv.Call))
 		},
 	}
 	return &judge.Judge{

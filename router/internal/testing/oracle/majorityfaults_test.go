@@ -39,6 +39,8 @@ func TestMajorityCostsOnlyWhatItMust(t *testing.T) {
 		"starved routers": (*majorityTrial).starvedRouters,
 		"killed router":   (*majorityTrial).killedRouter,
 		"cut off pool":    (*majorityTrial).cutOffPool,
+		"rejected router": (*majorityTrial).rejectedRouter,
+		"relayed link":    (*majorityTrial).relayedLink,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, seed := range testrun.Seeds(t, 1, 1, 20) {
@@ -283,4 +285,55 @@ func (m *majorityTrial) cutOffPool() func() {
 	m.callSteadily(m.near, 100*ms, faultBegins+lasts, p)
 	m.faults = []fault{{kind: split, replica: m.victim, after: faultBegins, lasts: lasts}}
 	return func() { m.expectResults(span{faultBegins + moves, faultBegins + lasts - slack}, slack, p) }
+}
+
+// rejectedRouter puts a router behind a firewall that sends resets only to the others. To them its links break and its port is closed,
+// as if it was killed, while it notices nothing. Its rotations must not go on at both sides.
+func (m *majorityTrial) rejectedRouter() func() {
+	lasts := m.between(1300*ms, 1600*ms)
+	pools := m.pools(m.programAt(m.victim), m.programAt(m.near), m.programAt(m.far))
+	m.callSteadily(m.victim, 10*ms, faultBegins+lasts, pools...)
+	m.callSteadily(m.near, 10*ms, faultBegins+lasts, pools...)
+	m.faults = []fault{{kind: split, replica: m.victim, after: faultBegins, script: func() {
+		c := m.cluster
+		c.Net.Reject(c.IP(m.near), c.IP(m.victim))
+		c.Net.Reject(c.IP(m.far), c.IP(m.victim))
+		time.Sleep(lasts)
+		c.Heal()
+	}}}
+	return func() {
+		began := m.run.outages[0].from
+		apart := span{began + transit, began + lasts}
+		dealtByMajority := map[*procedure]bool{}
+		for _, inv := range m.run.invocations {
+			switch {
+			case !apart.has(inv.life.from):
+			case inv.callee.at != m.victim:
+				dealtByMajority[inv.procedure] = true
+			case dealtByMajority[inv.procedure]:
+				m.run.failf("one rotation", "P2: the other side has a rotation of this procedure too: %v", inv.call)
+			}
+		}
+		if len(dealtByMajority) == 0 {
+			m.run.failf("one rotation", "the majority has served no pool")
+		}
+	}
+}
+
+// relayedLink breaks the link between a caller and the callee of several procedures. Their calls wait until the third router relays
+// it, and must then arrive in the caller's order.
+func (m *majorityTrial) relayedLink() func() {
+	const lasts = 3 * time.Second
+	callee := m.programAt(m.victim)
+	invoke := pick(m.generator, "single", "first", "last")
+	var procedures []*procedure
+	for range 2 + m.rng.IntN(3) {
+		procedures = append(procedures, m.plainProcedure(invoke, callee))
+	}
+	m.callSteadily((m.victim+1)%3, m.between(5*ms, 30*ms), faultBegins+lasts, procedures...)
+	m.faults = []fault{{kind: split, oneLink: true, replica: m.victim, after: faultBegins, lasts: lasts}}
+	return func() {
+		began := m.run.outages[0].from
+		m.expectResults(span{began + time.Second, forever}, recovery, procedures...) // earlier calls may be lost with the link
+	}
 }

@@ -27,6 +27,20 @@ func (r *run) mayStillWait(earlier, later *call) bool {
 	return inv.registration.life.from >= later.life.from
 }
 
+// overtakenAfterOutage reports whether a later call that the end of an outage has released together with c arrived before it. The
+// judge names only the latest call that has overtaken c, and that one has often hardly waited.
+func (r *run) overtakenAfterOutage(c *call) bool {
+	inv := c.invocations[len(c.invocations)-1]
+	if !r.during(span{c.life.from, inv.life.from}, pause, split) {
+		return false
+	}
+	return slices.ContainsFunc(r.invocations[:slices.Index(r.invocations, inv)], func(before *invocation) bool {
+		later := before.call
+		overtook := before.callee == inv.callee && later.from == c.from && later.id > c.id && len(later.invocations) == 1
+		return overtook && waitedForSameRouter(c, later) && !r.mayStillWait(c, later)
+	})
+}
+
 // waitedForSameRouter reports whether the later call has waited too, and an outage holds up both calls alike, so that its end releases
 // them together.
 func waitedForSameRouter(earlier, later *call) bool {

@@ -219,8 +219,13 @@ func (r *orderedRealm) Cancel(number uint64, i *calls.Interruption) {
 	r.post(number, func() { r.Realm.Cancel(number, &own) })
 }
 
-// Return implements dealer.Realm.
+// Return implements dealer.Realm. The calls of a paused callee return at once, because it accepts calls again when Return returns.
+// A callee that leaves returns the calls of its registrations in the order of a map.
 func (r *orderedRealm) Return(parked []*calls.Delivery, why waiting.Reason) {
+	if why == waiting.Paused {
+		r.Realm.Return(parked, why)
+		return
+	}
 	r.post(0, func() { r.Realm.Return(parked, why) })
 }
 

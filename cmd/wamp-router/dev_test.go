@@ -55,7 +55,7 @@ func TestDevServesOneProcedureAndRestartsARouter(t *testing.T) {
 	path := file(t, "greet.yaml", `apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure
 metadata: {name: greet}
-spec: {clusterRef: {name: example}, realm: shop, uri: com.example.greet, invoke: first}
+spec: {realm: shop, uri: com.example.greet, invoke: first}
 ---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster

@@ -35,10 +35,12 @@ const (
 	// noticed the last input.
 	firstProbeAfter = time.Second - interval
 	// These intervals apply to an idle callee whose host is probed, but which has no timeout after which it is disconnected.
-	// It gets a TCP keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery.
+	// It gets a TCP keep-alive probe every idleProbeEvery, and its TCP state is read once for each probe: sampleAfterAck after the
+	// host's last acknowledgement, but at most every idleSampleEvery.
 	// While its host is unreachable it is probed every unreachableProbeInterval, so that the kernel ends the connection no
 	// sooner than with the default keep-alive.
 	idleProbeEvery           = time.Second
+	sampleAfterAck           = idleProbeEvery * 5 / 4
 	idleSampleEvery          = 500 * time.Millisecond
 	unreachableProbeInterval = 2 * time.Second
 )
@@ -59,6 +61,8 @@ type calleeChecker struct {
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
 	sinceSample time.Duration
+	// sampleAfter is the value of sinceSample at which a quiet callee needs its next sample.
+	sampleAfter time.Duration
 	// nothingUnanswered is true if the callee's host had acknowledged all output and probes when its TCP state was last read,
 	// and nothing else called for a sample at each check.
 	nothingUnanswered bool
@@ -109,6 +113,10 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 		c.updateHostQuery(state, elapsed)
 		c.sendProbe(resendable, elapsed)
 	}
+	c.sampleAfter = rivalCheckInterval
+	if c.keepAliveInterval != 0 {
+		c.sampleAfter = max(idleSampleEvery, sampleAfterAck-state.SinceAck)
+	}
 	// Bytes that the kernel has received count as an answer, since a busy router may not have read them yet.
 	answered := input || state.Received != c.received
 	c.received = state.Received
@@ -139,11 +147,11 @@ func (c *calleeChecker) run(elapsed time.Duration) bool {
 // skipCheck only lets the time pass for a quiet callee whose next ping is not due, and reports whether that is enough. It does
 // not touch the connection, whose memory is rarely cached in a large pool.
 func (c *calleeChecker) skipCheck(now time.Time) bool {
-	if c.pinged || c.quietTime == 0 || c.keepAliveInterval != 0 || c.limits.endSession() || c.hasNewInput.Load() {
+	if c.pinged || c.quietTime == 0 || c.limits.endSession() || c.hasNewInput.Load() {
 		return false
 	}
 	elapsed := min(now.Sub(c.lastRunAt), maxElapsed)
-	if c.sinceSample+elapsed >= rivalCheckInterval || !c.needsNoSample(elapsed) {
+	if c.sinceSample+elapsed >= c.sampleAfter || !c.needsNoSample(elapsed) {
 		return false
 	}
 	c.lastRunAt = now
@@ -179,10 +187,8 @@ func (c *calleeChecker) needsNoSample(elapsed time.Duration) bool {
 		return !c.hasCall && !c.pinged && c.sinceInput > 0 && c.sinceInput < firstProbeAfter && !c.isQuietTooLong(c.sinceInput)
 	case c.pinged: // SkipAfter and GiveWayAfter are multiples of idleSampleEvery
 		return c.sinceInput > 0 && c.sinceSample < idleSampleEvery && quietTime/idleSampleEvery == c.quietTime/idleSampleEvery
-	case c.keepAliveInterval != 0 && c.sinceSample >= idleSampleEvery:
-		return false
 	}
-	return c.sinceSample < rivalCheckInterval && !c.isQuietTooLong(quietTime)
+	return c.sinceSample < c.sampleAfter && !c.isQuietTooLong(quietTime)
 }
 
 // sendProbe pings the callee or adjusts TCP keep-alive, so that the callee's host has something to acknowledge. Otherwise

@@ -30,11 +30,18 @@ type Monitor struct {
 // NewMonitor returns a Monitor that checks callees during Run.
 func NewMonitor() *Monitor { return &Monitor{wake: make(chan struct{}, 1)} }
 
-// Watch watches a callee until conn.Attach(nil). It has no effect if conn is watched already.
+// Watch watches a callee until Unwatch. It has no effect if conn is watched already.
 func (m *Monitor) Watch(conn Conn, callee Callee) {
 	if conn.Watch() == nil {
 		conn.Attach(&Watch{monitor: m, conn: conn, callee: callee})
 	}
+}
+
+// Unwatch ends the watch of conn, if it has one.
+func Unwatch(conn Conn) {
+	w := conn.Watch()
+	conn.Attach(nil)
+	w.Wake() // so that its last check restores the keep-alive before the watch of a next session sets it
 }
 
 func (m *Monitor) add(w *Watch) {

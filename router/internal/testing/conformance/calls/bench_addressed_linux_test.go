@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
@@ -98,7 +96,7 @@ func (p *measuredPool) callAll(busy bool) time.Duration {
 		answers = append(answers, p.callOrdinarily("answer")...)
 		p.awaitRouting()
 	}
-	began := p.processorTime()
+	began := suite.CPUTime(p.b, p.routers)
 	list, err := p.callers[0].Call(wampext.FindCalleesProcedure, suite.URI)
 	must.Succeed(p.b, err)
 	callees := list.Args[0].([]any)
@@ -118,7 +116,7 @@ func (p *measuredPool) callAll(busy bool) time.Duration {
 		_, err := p.callers[0].Await(answer)
 		must.Succeed(p.b, err)
 	}
-	return p.processorTime() - began
+	return suite.CPUTime(p.b, p.routers) - began
 }
 
 // callOrdinarily starts as many unaddressed calls as there are workers, spread over all routers.
@@ -134,14 +132,4 @@ func (p *measuredPool) awaitRouting() {
 	for _, caller := range p.callers {
 		_ = caller.Unsubscribe(wamp.MaxID) // The router refuses this request only after it has read the earlier calls.
 	}
-}
-
-func (p *measuredPool) processorTime() (sum time.Duration) {
-	for _, r := range p.routers {
-		clock := ^int32(r.Pid)<<3 | 2 // This is the clock ID that clock_getcpuclockid(3) returns.
-		var used unix.Timespec
-		must.Succeed(p.b, unix.ClockGettime(clock, &used))
-		sum += time.Duration(used.Nano())
-	}
-	return sum
 }

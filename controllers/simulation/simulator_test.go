@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
@@ -45,7 +46,9 @@ var scheme = controllers.NewScheme()
 // simulator is a simulated Kubernetes cluster with an operator. Its clock advances only in wait and await.
 type simulator struct {
 	t *testing.T
-	// mu guards all other fields. The test's goroutine holds it except while it waits.
+	// cacheReads is the work of the operator.
+	cacheReads cacheReads
+	// mu guards the fields below. The test's goroutine holds it except while it waits.
 	mu sync.Mutex
 	*rand.Rand
 	store
@@ -131,6 +134,10 @@ func (sim *simulator) startOperator() {
 		Client:         controllers.ClientOptions(),
 		Metrics:        metricsserver.Options{BindAddress: "0"},
 		MapperProvider: restMapper,
+		NewClient: func(config *rest.Config, options client.Options) (client.Client, error) {
+			options.Cache.Reader = countingReader{options.Cache.Reader, &sim.cacheReads}
+			return client.New(config, options)
+		},
 	})
 	if err != nil {
 		panic(err)

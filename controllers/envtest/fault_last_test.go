@@ -117,7 +117,7 @@ func compareWithRebuilt(t *testing.T, got, rebuilt map[string]string) {
 }
 
 // compare fails the test for each object that differs between got and want, and reports whether all are equal.
-func compare(t *testing.T, when string, got map[string]string, otherwise string, want map[string]string) bool {
+func compare(t testing.TB, when string, got map[string]string, otherwise string, want map[string]string) bool {
 	same := true
 	for _, name := range slices.Sorted(maps.Keys(maps.Collect(both(got, want)))) {
 		if got[name] != want[name] {

@@ -16,7 +16,7 @@ import (
 )
 
 // admitted creates a pod from template in a dry run, and returns the API server's error.
-func admitted(t *testing.T, namespace string, template corev1.PodTemplateSpec) error {
+func admitted(t testing.TB, namespace string, template corev1.PodTemplateSpec) error {
 	pod := &corev1.Pod{Name: "pod", Namespace: namespace, Labels: template.Labels, Annotations: template.Annotations,
 		Spec: template.Spec}
 	return admin.Create(t.Context(), pod, client.DryRunAll)

@@ -38,7 +38,7 @@ type fakeRouter struct {
 	load       loadReport
 }
 
-func newRouters(t *testing.T) *routers {
+func newRouters(t testing.TB) *routers {
 	r := &routers{byName: map[string]*fakeRouter{}}
 	r.server = httptest.NewServer(http.HandlerFunc(r.serve))
 	t.Cleanup(func() {

@@ -20,7 +20,7 @@ import (
 
 var testdata = filepath.Join("..", "..", "api", "v1alpha1", "testdata")
 
-func documents(t *testing.T, path string) (out []*unstructured.Unstructured) {
+func documents(t testing.TB, path string) (out []*unstructured.Unstructured) {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -37,7 +37,7 @@ func documents(t *testing.T, path string) (out []*unstructured.Unstructured) {
 }
 
 // apply creates an object with strict field validation, as kubectl apply does.
-func apply(t *testing.T, u *unstructured.Unstructured, namespace string, options ...client.CreateOption) error {
+func apply(t testing.TB, u *unstructured.Unstructured, namespace string, options ...client.CreateOption) error {
 	u.SetNamespace(namespace)
 	return client.WithFieldValidation(admin, metav1.FieldValidationStrict).Create(t.Context(), u, options...)
 }

@@ -44,6 +44,9 @@ func BenchmarkServicesWithState(b *testing.B) {
 			b.ReportMetric(1000*resting.Seconds()/restTime.Seconds(), "router-ms/s-at-rest")
 			b.ReportMetric(1000*(suite.CPUTime(b, f.routers)-before).Seconds()/handovers, "router-ms/handover")
 			b.ReportMetric(handovers/b.Elapsed().Seconds(), "handovers/s")
+			if err := f.firstError.Load(); err != nil {
+				b.Logf("an error of an instance may have distorted the figures: %v", *err)
+			}
 			if saves := f.saves.Load(); float64(saves) != handovers {
 				b.Errorf("%d instances have saved in %v handovers", saves, handovers)
 			}
@@ -59,6 +62,8 @@ type statefulFleet struct {
 	// loads has a channel for each service, which receives a value when one of its instances loads.
 	loads []chan struct{}
 	saves atomic.Int64
+	// firstError is the first background error of an instance, such as a lost session.
+	firstError atomic.Pointer[error]
 }
 
 func startStatefulFleet(b *testing.B, services int) *statefulFleet {
@@ -77,7 +82,13 @@ func startStatefulFleet(b *testing.B, services int) *statefulFleet {
 	b.Cleanup(f.admin.Close)
 
 	var running sync.WaitGroup
-	b.Cleanup(running.Wait)
+	b.Cleanup(func() {
+		// End the routers first, because each stopping instance would otherwise hand over to another that stops.
+		for _, r := range f.routers {
+			_ = r.Kill()
+		}
+		running.Wait()
+	})
 	f.forEachService(func(ctx context.Context, service int) error {
 		for instance := range instancesPerService {
 			s := f.newInstance(service, instance)
@@ -99,6 +110,7 @@ func (f *statefulFleet) newInstance(service, instance int) *client.Service {
 		// The client sends no pings of its own, as with Autobahn, so that the routers have to ping it.
 		cfg.SilenceTimeout = -1
 		cfg.KeepAlive = -1
+		cfg.OnError = func(err error) { f.firstError.CompareAndSwap(nil, &err) }
 	})
 	s.Procedure(fmt.Sprintf("fleet.s%d.get", service), func(context.Context, *client.Invocation) (any, error) { return instance, nil })
 	s.WhileActive(func(_ context.Context, tenure *client.Tenure) error {

@@ -2,6 +2,7 @@ package tenure
 
 import (
 	"slices"
+	"time"
 
 	"github.com/fxamacker/cbor/v2"
 )
@@ -10,14 +11,17 @@ import (
 // the voters for the latest term in which they have seen a holder of one procedure. Package election lets a holder load
 // only after the routers that back it have seen it. In a strict election, one of them is a voter of each later claim.
 
-// maxRetiredScopes limits for how many outdated sets of procedures the latest term is remembered.
-const maxRetiredScopes = 1024
+// retiredFor is how long the latest term of an outdated set of procedures is remembered. An instance that returns later cannot
+// prove that its state of that set is current, and loads.
+const retiredFor = time.Hour
 
 // heldScope is a set of procedures with the latest term in which it has had a holder.
 type heldScope struct {
 	scope   Scope
 	encoded cbor.ByteString
 	term    uint64
+	// expiresAt is set once the set is retired.
+	expiresAt time.Time
 }
 
 // noteHeld records that the procedures of state have had a holder in term.
@@ -39,8 +43,29 @@ func (l *Ledger) retire(old heldScope) {
 	if old.term == 0 || slices.ContainsFunc(l.retiredScopes, isKnown) {
 		return
 	}
-	excess := max(len(l.retiredScopes)+1-maxRetiredScopes, 0)
-	l.retiredScopes = append(l.retiredScopes[excess:], old)
+	old.expiresAt = l.now.Add(retiredFor)
+	l.retiredScopes = append(l.retiredScopes, old)
+}
+
+// expireRetiredScopes drops the retired sets whose time is up. Each passes its term on to the older sets that share a procedure
+// with it, since those would otherwise count as that procedure's latest.
+func (l *Ledger) expireRetiredScopes() {
+	for len(l.retiredScopes) > 0 && !l.now.Before(l.retiredScopes[0].expiresAt) {
+		expired := l.retiredScopes[0]
+		l.retiredScopes = slices.Delete(l.retiredScopes, 0, 1)
+		supersede := func(held heldScope) heldScope {
+			if held.term < expired.term && held.scope.overlaps(expired.scope) {
+				held.term = expired.term
+			}
+			return held
+		}
+		for election, held := range l.heldScopes {
+			l.heldScopes[election] = supersede(held)
+		}
+		for i, held := range l.retiredScopes {
+			l.retiredScopes[i] = supersede(held)
+		}
+	}
 }
 
 // latestTermOf returns the latest term in which this router knows procedure to have had a holder, or 0. election is the

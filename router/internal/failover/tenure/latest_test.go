@@ -1,17 +1,45 @@
 package tenure
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+	"time"
 
-func TestRetiredScopesAreBounded(t *testing.T) {
-	const excess = 10
-	var l Ledger
-	for term := range uint64(maxRetiredScopes + excess) {
-		l.retire(heldScope{term: term + 1})
+	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+func TestLatestTermAfterEdits(t *testing.T) {
+	l := New(nil, nil, nil)
+	l.SetTime(time.Unix(1, 0))
+	procedure := func(uri string) Key { return Key{Realm: "realm1", Match: wamp.Exact, URI: uri} }
+	hold := func(service string, scope Scope, term uint64) Key {
+		election := registry.ServiceKey("realm1", service)
+		l.noteHeld(&ScopeState{election: election, scope: scope, encoded: scope.Encode()}, term)
+		return election
 	}
-	if got := len(l.retiredScopes); got != maxRetiredScopes {
-		t.Errorf("the ledger keeps %d retired scopes, want %d", got, maxRetiredScopes)
+	expect := func(when, uri string, want uint64) {
+		t.Helper()
+		if got := l.latestTermOf(Key{}, procedure(uri)); got != want {
+			t.Errorf("%s, the latest term of %s is %d, want %d", when, uri, got, want)
+		}
 	}
-	if got := l.retiredScopes[0].term; got != excess+1 {
-		t.Errorf("the oldest retired scope has term %d, want %d", got, excess+1)
+	hold("untouched", ScopeOf(procedure("com.untouched")), 1)
+	hold("idle", Scope{Patterns: []Key{{Realm: "realm1", Match: wamp.Prefix, URI: "com.idle."}}}, 2)
+	l.Forget(hold("borrower", ScopeOf(procedure("com.idle.moved")), 3))
+	l.Forget(hold("renamed", ScopeOf(procedure("com.renamed")), 4))
+	for i := range 2000 {
+		name := fmt.Sprint("com.other", i)
+		l.Forget(hold(name, ScopeOf(procedure(name)), uint64(5+i)))
+	}
+	expect("after many edits", "com.idle.moved", 3)
+	expect("after many edits", "com.idle.kept", 2)
+	expect("after many edits", "com.renamed", 4)
+
+	l.SetTime(l.now.Add(retiredFor))
+	expect("after the expiry", "com.untouched", 1)
+	expect("after the expiry", "com.idle.moved", 3)
+	if got := len(l.retiredScopes); got != 0 {
+		t.Errorf("the ledger keeps %d retired scopes, want none", got)
 	}
 }

@@ -103,6 +103,7 @@ func (l *Ledger) SetTime(now time.Time) {
 	if l.started.IsZero() {
 		l.started = now
 	}
+	l.expireRetiredScopes()
 }
 
 // needsMajority reports whether the active callee of an election needs the votes of a majority of the routers.

@@ -42,8 +42,6 @@ var notCounted = []string{
 	// These fixed-size tables of a lasting router or service fill with use: the calls of the last 15 minutes, the buckets of
 	// histograms, and the last eight changes of the active instance with the counts of their causes.
 	"view.Series", "dealer.Figures.shards", "v1alpha1.RouterTimes", "control.activeHistory.changes", "control.activeHistory.counts",
-	// An instance with state may return at any time, so this table does not expire. TestRetiredScopesAreBounded covers its limit.
-	"tenure.Ledger.retiredScopes",
 }
 
 // churn runs rounds on a cluster. Each round uses names that no earlier round has used.

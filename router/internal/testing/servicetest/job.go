@@ -131,7 +131,7 @@ func (j *job) fail() time.Duration {
 	}
 	j.failures++
 	j.due = driver.Now() + j.pause
-	j.release()
+	j.releaseWith(map[string]any{"failed": true})
 	return j.pause
 }
 
@@ -162,7 +162,9 @@ func (j *job) lose(why string) {
 }
 
 // release stops the job and releases the lease.
-func (j *job) release() {
+func (j *job) release() { j.releaseWith(nil) }
+
+func (j *job) releaseWith(kwargs map[string]any) {
 	i := j.instance
 	i.w.driver.Logf("%v releases the lease of %s", i, j.uri)
 	if j.work != nil {
@@ -171,5 +173,5 @@ func (j *job) release() {
 	j.work = nil
 	j.finishing = false
 	j.releases++
-	i.call("wamp.service.release", []any{j.uri}, nil, func(*wamp.Message) {})
+	i.call("wamp.service.release", []any{j.uri}, kwargs, func(*wamp.Message) {})
 }

@@ -18,7 +18,7 @@ const (
 	maxFailbackWait = 15 * time.Minute
 	// stableAfter is how long an instance or a job must work for its earlier failures to be forgotten.
 	stableAfter = 5 * time.Minute
-	// movingFailure is the number of consecutive failures after which the job of a pool moves to another instance.
+	// movingFailure is the number of consecutive failures after which a job moves to another instance.
 	movingFailure = 3
 )
 
@@ -156,17 +156,23 @@ func (w *RecoveryWorld) mayBeReplacedByAny(s *service) bool {
 	return w.wasAffected(s.active, s.since, RouterPauses, RouterIsCutOff) || isMerging || w.mayLackPermission(s, s.since)
 }
 
-// mustYield reports whether the active instance has ended, is drained or ejected, or is a pool's instance whose job keeps failing.
+// mustYield reports whether the active instance has ended, is drained or ejected, or has a job that keeps failing.
 // An instance whose router restarts must yield unless routers wait for its return.
 func (w *RecoveryWorld) mustYield(s *service) bool {
 	m := s.active
 	isDrained := w.anyManifest(s.since, func(v *manifest) bool { return v.settingsOf(s.uri).drained == m.name })
 	isEjected := m.hungAt > 0 && s.ejection > 0 && m.hungAt+w.handoverTime() > s.since
-	losesJob := w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure
+	losesJob := m.keepsFailing(s)
 	// A router that is killed while the returned instance still waits for its old lease counts as lost.
 	outlastsRouter := slices.Contains(w.Scenario.jobs, s.uri) && s.leaseDuration+maxLeaseMargin > GracePeriod
 	isNotAwaited := w.wasAffected(m, s.since, RouterRestarts) && (s.returnWithin == 0 || outlastsRouter || !w.hasActiveInstance(s.uri))
 	return m.crashed || m.stopping || isDrained || isEjected || losesJob || isNotAwaited || w.wasAffected(m, s.since, RouterCrashes)
+}
+
+// keepsFailing reports whether the job of m belongs to s, and has failed often enough to move.
+func (m *member) keepsFailing(s *service) bool {
+	j := m.jobOf(s.uri)
+	return j != nil && j.failures >= movingFailure
 }
 
 // mayLoseByReconnect reports whether an active instance that reconnects may lose the service to a standby, although routers wait

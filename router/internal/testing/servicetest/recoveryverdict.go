@@ -254,10 +254,11 @@ func (w *RecoveryWorld) unmetProgress() string {
 	return ""
 }
 
-// runsJobSteadily reports whether an undrained instance has run the job for steadyTime. These instances report no failure
-// in their release, so that their job moves only in a pool.
+// runsJobSteadily reports whether an undrained instance has run the job for steadyTime. A failing job moves only within a
+// pool, or to a standby with all procedures of the active instance.
 func (w *RecoveryWorld) runsJobSteadily(s *service) bool {
-	if w.defects[s.active.name] == jobFails && !w.Scenario.first.pool() {
+	canMove := w.Scenario.first.pool() || (w.Scenario.hasStandbys() && s.hasAllOf(w.latest[w.healthy], s.active))
+	if w.defects[s.active.name] == jobFails && !canMove {
 		return true
 	}
 	j := s.active.job()

@@ -52,7 +52,7 @@ const (
 	// a port or process id can change at each start. A blocked event loop can look like a crash. Its alert is
 	// `WampServiceUnstable`. See docs/failover.md#instance-names.
 	CalleeCrashes Reason = "CalleeCrashes"
-	// StateFails means that a load or save of `while_active` has failed in the last minute. Its alert is `WampServiceUnstable`.
+	// StateFails means that a load or save of `while_active` has failed, or missed events, in the last minute. Its alert is `WampServiceUnstable`.
 	StateFails Reason = "StateFails"
 	// JobFails means that a job has failed three times in a row, at most a minute apart. Its alert is `WampServiceUnstable`.
 	JobFails Reason = "JobFails"

@@ -14,6 +14,7 @@ const (
 	LoadFailure StateFailure = iota
 	SaveFailure
 	OverdueSave
+	MissedEvents
 )
 
 // StateProblem returns the problem that an instance has failed to load or to save its state.
@@ -30,6 +31,10 @@ func StateProblem(subject Subject, kind StateFailure, failures *FailureSeries) P
 	case OverdueSave:
 		p.Summary = "an instance has not saved its state in time"
 		p.Text = fmt.Sprintf("The save of while_active has outlasted failover.finishWithin %s, last at %s. Raise that limit, or save less.", times, failures.Instance)
+	case MissedEvents:
+		p.Summary = "an instance has not handled its events in time"
+		p.Text = fmt.Sprintf("A handover has not waited for earlier events %s, last at %s, so the state of while_active may lack or repeat them. "+
+			"The log of that instance has the cause. For a slow handler, raise failover.finishWithin.", times, failures.Instance)
 	}
 	return p
 }

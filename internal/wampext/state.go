@@ -13,10 +13,12 @@ import (
 //     each as [uri, match]. The state follows the election of the first that has one. If the instance has state from an earlier
 //     session, the keyword argument "term" is the latest term of that state.
 //  2. The router sends a [StateNotice] whenever the instance's [StateStep] changes.
-//  3. After a load or a save, the instance calls [ReportStateProcedure] with the step, and with the keyword arguments "term"
-//     and "failed". Calls and the lease wait for the report of the load.
+//  3. After the steps [StateLoad], [StateFinish] and [StateSave], the instance calls [ReportStateProcedure] with the step, and
+//     with the keyword arguments "term" and "failed". Calls and the lease wait for the report of the load.
 //  4. After a failed load, the instance comes after other standbys until it calls [KeepStateProcedure] again.
 //  5. Before it stops, it calls [LeaveProcedure]. It then gets the step [StateSave] even if it has no successor.
+//
+// A failed [StateFinish] means that events have missed their place before a load or a save. It may be reported at any time.
 
 // The meta procedures and the topic of an instance with state.
 const (
@@ -39,19 +41,21 @@ const (
 	StateStandby StateStep = "standby"
 	// StateLoad means that the instance is elected. It loads, unless it has current state.
 	StateLoad StateStep = "load"
-	// StateSave means that the last call has ended. The instance saves, if it has current state, and has none afterwards.
-	// It need not follow StateLoad: an instance with state from an earlier session may be elected only to save.
+	// StateFinish means that the successor keeps the new events. The instance handles those that it has, and may meanwhile call
+	// its own service. It need not follow StateLoad: an instance with state from an earlier session may be elected only to save.
+	StateFinish StateStep = "finish"
+	// StateSave means that StateFinish has ended or is overdue. The instance saves, if it has current state, and has none afterwards.
 	StateSave StateStep = "save"
 )
 
 // StateNotice is the message that announces an instance's next step.
 type StateNotice struct {
 	Step StateStep
-	// Term and Since are set for StateLoad and StateSave. No other instance has been active since the term Since began, so
-	// state of that or a later term is current. It then counts as state of Term.
+	// Term and Since are set for StateLoad, StateFinish and StateSave. No other instance has been active since the term Since
+	// began, so state of that or a later term is current. It then counts as state of Term.
 	Term, Since uint64
-	// Within is the time limit of StateSave. StateLoad has it only in a planned handover. Before either step, the instance
-	// handles its earlier events for up to half of that time.
+	// Within is set for the StateLoad of a planned handover. The instance first handles the events that it has got as a standby,
+	// for at most that time.
 	Within time.Duration
 	// Message explains StateUnelected to the user.
 	Message string

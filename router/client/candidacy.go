@@ -92,4 +92,5 @@ func (c *candidacy) refusal() *string {
 func (c *candidacy) awaitTurn(ctx context.Context, p *period) {
 	c.noteSessionEnd()
 	c.timeline.awaitBegin(ctx, p)
+	c.timeline.beginEvent(p)
 }

@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
@@ -22,11 +24,15 @@ const (
 	electionWait = 5 * time.Second
 )
 
+var errMissedEvents = errors.New("WhileActive has not saved the effects of all events")
+
 // stateStep is the router's latest notice in the session s, which is nil while there is none.
 type stateStep struct {
 	wampext.StateNotice
 	s        *session
 	answered bool
+	// backlogDue is when a load stops waiting for the standby's events.
+	backlogDue time.Time
 }
 
 // keeper follows the router's notices. It outlives sessions, so that an instance that stays active keeps its state.
@@ -106,7 +112,7 @@ func (k *keeper) handleNotice(s *session, n wampext.StateNotice) {
 			k.giveUpState("another instance may have been active")
 		case n.Term != 0:
 			k.tenure.term.Store(n.Term)
-			if n.Step == wampext.StateSave && k.step.Step != wampext.StateSave && k.hasState() && k.tenure.isLoaded() {
+			if n.Step == wampext.StateFinish && k.step.Step != wampext.StateFinish && k.hasState() && k.tenure.isLoaded() {
 				k.timeline.change(roleActive) // the events that have waited for the election belong in the save
 			}
 		}
@@ -116,7 +122,7 @@ func (k *keeper) handleNotice(s *session, n wampext.StateNotice) {
 
 // follow makes n the present step. k.mu must be held.
 func (k *keeper) follow(s *session, n wampext.StateNotice) {
-	k.step = &stateStep{StateNotice: n, s: s}
+	k.step = &stateStep{StateNotice: n, s: s, backlogDue: time.Now().Add(n.Within)}
 	if n.Step != wampext.StateUnelected {
 		k.refusal.Store(nil)
 	} else if before := k.refusal.Swap(&n.Message); before == nil || *before != n.Message {
@@ -133,6 +139,7 @@ func (k *keeper) follow(s *session, n wampext.StateNotice) {
 func (k *keeper) giveUpState(reason string) {
 	if k.hasState() && k.tenure.isLoaded() {
 		slog.Warn("WAMP service does not save its state", "term", k.tenure.Term(), "reason", reason)
+		k.timeline.losses.record(errors.New("WhileActive has not saved the state: " + reason))
 	}
 	k.outdated = true
 	k.timeline.interrupt()
@@ -156,6 +163,8 @@ func (k *keeper) nextAction(ctx context.Context) func() {
 	step := k.step
 	tenure := k.tenure
 	loaded := k.hasState() && tenure.isLoaded()
+	eventsChanged := k.timeline.nextChange()
+	wakeAt := time.Time{}
 	switch {
 	case tenure != nil && isClosed(tenure.ended):
 		return k.endTenure(tenure)
@@ -169,6 +178,13 @@ func (k *keeper) nextAction(ctx context.Context) func() {
 		k.failed = nil
 		return func() { k.announce(step.s) }
 	case step.Term == 0 || step.answered || (tenure != nil && tenure.isSaving()):
+	case step.Step == wampext.StateFinish && loaded && k.timeline.delayed.Load():
+	case step.Step == wampext.StateFinish:
+		missed := !loaded && k.timeline.hasBacklog(roleUndecided)
+		if missed {
+			k.noteMissedEvents("the instance hands over before its load has ended")
+		}
+		return k.report(step, missed)
 	case step.Step == wampext.StateSave && loaded:
 		return func() { k.save(tenure, step) }
 	case step.Step == wampext.StateSave: // nothing is loaded, so nothing has changed
@@ -176,17 +192,35 @@ func (k *keeper) nextAction(ctx context.Context) func() {
 		return k.report(step, false)
 	case loaded || k.stopping:
 		return k.answerLoad(ctx, step, loaded)
-	case tenure == nil && step.Within > 0 && k.timeline.delaysLoad():
-		return func() { k.timeline.waitWhile(k.timeline.delaysLoad, step.Within/2) }
+	case tenure == nil && time.Now().Before(step.backlogDue) && k.timeline.delaysLoad():
+		wakeAt = step.backlogDue
 	case tenure == nil:
-		k.tenure = startTenure(ctx, k.state, step.Term)
-		loaded = false
+		return k.load(ctx, step)
 	}
-	return k.waitForChange(ctx, loaded)
+	return k.waitForChange(ctx, loaded, eventsChanged, wakeAt)
+}
+
+func (k *keeper) load(ctx context.Context, step *stateStep) func() {
+	missed := step.Within > 0 && k.timeline.hasBacklog(roleStandby)
+	if missed {
+		k.timeline.giveUp()
+	}
+	k.tenure = startTenure(ctx, k.state, step.Term)
+	if !missed {
+		return func() {}
+	}
+	slog.Error("WhileActive loads before the standby's events are handled, so that they may take effect twice", "term", step.Term)
+	return k.report(&stateStep{Step: wampext.StateFinish, s: step.s}, true)
+}
+
+func (k *keeper) noteMissedEvents(reason string) {
+	slog.Error(errMissedEvents.Error(), "reason", reason)
+	k.timeline.losses.record(fmt.Errorf("%w: %s", errMissedEvents, reason))
 }
 
 // waitForChange returns a function that waits until a step may be due. loaded is true if the load is known to have ended.
-func (k *keeper) waitForChange(ctx context.Context, loaded bool) func() {
+// wakeAt may be zero.
+func (k *keeper) waitForChange(ctx context.Context, loaded bool, eventsChanged <-chan struct{}, wakeAt time.Time) func() {
 	changed := k.changed
 	var loadEnded, tenureEnded <-chan struct{}
 	if k.tenure != nil {
@@ -195,7 +229,10 @@ func (k *keeper) waitForChange(ctx context.Context, loaded bool) func() {
 	if k.hasState() && !loaded {
 		loadEnded = k.tenure.loaded
 	}
-	var retry <-chan time.Time
+	var retry, woken <-chan time.Time
+	if !wakeAt.IsZero() {
+		woken = time.After(time.Until(wakeAt))
+	}
 	if k.failed != nil {
 		retry = time.After(time.Until(k.retryAt))
 	}
@@ -204,7 +241,9 @@ func (k *keeper) waitForChange(ctx context.Context, loaded bool) func() {
 		case <-changed:
 		case <-loadEnded:
 		case <-tenureEnded:
+		case <-eventsChanged:
 		case <-retry:
+		case <-woken:
 		case <-ctx.Done():
 		}
 	}
@@ -229,7 +268,10 @@ func (k *keeper) answerLoad(ctx context.Context, step *stateStep, loaded bool) f
 }
 
 func (k *keeper) save(tenure *Tenure, step *stateStep) {
-	k.timeline.waitWhile(k.timeline.delayed.Load, step.Within/2)
+	if k.timeline.delayed.Load() {
+		k.noteMissedEvents("their handlers have outlasted failover.finishWithin")
+		k.timeline.giveUp()
+	}
 	k.awaitJobs()
 	k.update(func() {
 		if k.step == step {
@@ -248,6 +290,8 @@ func (k *keeper) endTenure(tenure *Tenure) func() {
 	case tenure.isSaving():
 		if tenure.err != nil {
 			slog.Error("WhileActive failed to save", "term", tenure.Term(), "error", tenure.err)
+			// The error is not wrapped, because programs take context.Canceled for a regular stop.
+			k.timeline.losses.record(errors.New("WhileActive has failed to save: " + tenure.err.Error()))
 		}
 		return k.report(k.stepOf(wampext.StateSave, tenure), tenure.err != nil)
 	case !dropped:

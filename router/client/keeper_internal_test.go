@@ -9,7 +9,7 @@ import (
 
 // A drained instance that reconnects is elected only to save, and may get no notice to load.
 func TestEventsOfALostSessionPrecedeTheSave(t *testing.T) {
-	periods := newTimeline()
+	periods := newTimeline(&stopLosses{})
 	k := newKeeper(nil, nil, periods, nil)
 	k.tenure = startTenure(t.Context(), func(_ context.Context, tenure *Tenure) error { return tenure.Serve() }, 1)
 	<-k.tenure.loaded
@@ -18,7 +18,7 @@ func TestEventsOfALostSessionPrecedeTheSave(t *testing.T) {
 	defer periods.finishEvent(event)
 	k.endSession()
 
-	k.handleNotice(nil, wampext.StateNotice{Step: wampext.StateSave, Term: 2, Since: 1})
+	k.handleNotice(nil, wampext.StateNotice{Step: wampext.StateFinish, Term: 2, Since: 1})
 	if !event.begun.Load() || !periods.active.Load() || !periods.delayed.Load() {
 		t.Error("the save does not wait for the event that the active instance has received")
 	}

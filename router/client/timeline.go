@@ -2,7 +2,9 @@ package client
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,8 +14,10 @@ import (
 // arrived. A period begins when the events of the earlier ones are handled, so that a handler reads the value of its event's
 // arrival. The events of an undecided period wait for the election.
 
-// maxChangeDelay is how long a change waits for earlier events. A hung handler must not stop those of all other topics.
-const maxChangeDelay = 20 * time.Second
+// maxStall is how long a change waits while no earlier event ends. A hung handler must not stop those of all other topics.
+const maxStall = 20 * time.Second
+
+var errLateEvents = errors.New("events that have arrived while the instance was active are handled as a standby")
 
 // role is the result of the election for this instance.
 type role uint8
@@ -30,6 +34,8 @@ type period struct {
 	// begun is true while the period's events may be handled. open counts those that are not handled yet.
 	begun atomic.Bool
 	open  atomic.Int64
+	// wasActive is true once the period has had roleActive, until a late event of it is reported.
+	wasActive atomic.Bool
 }
 
 // timeline holds the periods of a Service.
@@ -38,21 +44,24 @@ type timeline struct {
 	// latest is the period of a new event. delayed is true while a change waits for earlier events.
 	latest  atomic.Pointer[period]
 	delayed atomic.Bool
+	// isRead is true once the program has read Service.Active.
+	isRead atomic.Bool
+	losses *stopLosses
 
 	mu      sync.Mutex
 	periods []*period
 	// changed is closed and replaced at each change.
 	changed chan struct{}
-	// waitingHandlers counts the calls of WaitActive that an event's handler may have made. An activation cannot wait for those.
+	// waitingHandlers counts the waits for an activation that an event's handler may have begun. The activation cannot wait for those.
 	waitingHandlers int
 	timer           *time.Timer
 	stopping        bool
 }
 
-func newTimeline() *timeline {
+func newTimeline(losses *stopLosses) *timeline {
 	first := &period{}
 	first.begun.Store(true)
-	t := &timeline{periods: []*period{first}, changed: make(chan struct{})}
+	t := &timeline{periods: []*period{first}, losses: losses, changed: make(chan struct{})}
 	t.latest.Store(first)
 	return t
 }
@@ -69,23 +78,37 @@ func (t *timeline) update(change func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	change()
-	t.delayed.Store(len(t.periods) > 1) // before the counts are read, or finishEvent could miss the change
+	t.delayed.Store(t.hasChange()) // before the counts are read, or finishEvent could miss the change
 	hurries := t.latest.Load().role == roleActive && t.waitingHandlers > 0
-	for len(t.periods) > 1 && (hurries || t.periods[0].open.Load() == 0) {
+	for len(t.periods) > 1 && (t.periods[0].open.Load() == 0 || (hurries && t.hasChange())) {
 		t.endPeriod()
 	}
-	first := t.periods[0]
-	t.active.Store(first.role == roleActive)
-	first.begun.Store(first.role != roleUndecided)
-	t.delayed.Store(len(t.periods) > 1)
+	present := t.periods[0].role
+	t.active.Store(present == roleActive)
+	for _, p := range t.periods {
+		if p.role != present {
+			break
+		}
+		if present == roleActive {
+			p.wasActive.Store(true)
+		}
+		p.begun.Store(present != roleUndecided)
+	}
+	t.delayed.Store(t.hasChange())
 	switch {
-	case first.role == roleUndecided:
+	case !t.hasChange(), present == roleUndecided, t.latest.Load().role == roleUndecided: // no event waits for a handler
 		t.cancelTimer()
-	case len(t.periods) > 1 && t.timer == nil:
-		t.timer = time.AfterFunc(maxChangeDelay, t.giveUp)
+	case t.timer == nil:
+		t.timer = time.AfterFunc(maxStall, t.giveUp)
 	}
 	close(t.changed)
 	t.changed = make(chan struct{})
+}
+
+// hasChange reports whether the periods differ in their roles. t.mu must be held.
+func (t *timeline) hasChange() bool {
+	latest := t.latest.Load()
+	return slices.ContainsFunc(t.periods, func(p *period) bool { return p.role != latest.role })
 }
 
 // change sets the role for the events that arrive from now on, and for those that wait for the election.
@@ -136,17 +159,17 @@ func (t *timeline) hurry() {
 		return
 	}
 	t.update(func() {
-		for t.latest.Load().role == roleActive && len(t.periods) > 1 {
+		for t.latest.Load().role == roleActive && t.hasChange() {
 			t.endPeriod()
 		}
 	})
 }
 
-// beginWaitForActivation keeps an event's handler that calls WaitActive from waiting for itself. Call end after the wait.
+// beginWaitForActivation keeps an event's handler that needs an active instance from waiting for itself. Call end after the wait.
 func (t *timeline) beginWaitForActivation() (end func()) {
 	handlers := 0
 	t.update(func() {
-		if first := t.periods[0]; first.begun.Load() && first.open.Load() > 0 {
+		if t.periods[0].begun.Load() && t.periods[0].open.Load() > 0 {
 			handlers = 1
 		}
 		t.waitingHandlers += handlers
@@ -159,15 +182,20 @@ func (t *timeline) beginWaitForActivation() (end func()) {
 func (t *timeline) delaysLoad() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.periods) > 1 && t.periods[0].begun.Load() && t.waitingHandlers == 0
+	return t.hasChange() && t.periods[0].begun.Load() && t.waitingHandlers == 0
 }
 
-// waitWhile waits while earlier events cause a delay. After timeout, it forces the latest change to take effect.
-func (t *timeline) waitWhile(delayed func() bool, timeout time.Duration) {
-	defer time.AfterFunc(timeout, t.giveUp).Stop()
-	for changed := t.nextChange(); delayed(); changed = t.nextChange() {
-		<-changed
+// hasBacklog reports whether events of the given role remain, apart from those whose handlers wait for an activation.
+func (t *timeline) hasBacklog(of role) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var open int64
+	for _, p := range t.periods {
+		if p.role == of {
+			open += p.open.Load()
+		}
 	}
+	return open > int64(t.waitingHandlers)
 }
 
 // addEvent returns the period of an event that has just arrived. finishEvent must follow.
@@ -191,18 +219,36 @@ func (t *timeline) awaitBegin(ctx context.Context, p *period) {
 	}
 }
 
-func (t *timeline) finishEvent(p *period) {
-	if p.open.Add(-1) == 0 && t.delayed.Load() {
-		t.update(func() {})
+// beginEvent reports an event of p that the program may ignore, although no standby has taken it.
+func (t *timeline) beginEvent(p *period) {
+	if !t.active.Load() && t.isRead.Load() && p.wasActive.Swap(false) {
+		slog.Error(errLateEvents.Error())
+		t.losses.record(errLateEvents)
 	}
 }
 
+func (t *timeline) finishEvent(p *period) {
+	isLast := p.open.Add(-1) == 0
+	switch {
+	case !t.delayed.Load():
+	case isLast:
+		t.update(t.cancelTimer)
+	default:
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.timer != nil {
+			t.timer.Reset(maxStall)
+		}
+	}
+}
+
+// giveUp makes the latest change take effect.
 func (t *timeline) giveUp() {
 	t.update(func() {
-		if len(t.periods) > 1 {
+		if t.hasChange() {
 			slog.Warn("Service.Active changes before the handlers of earlier events have finished")
 		}
-		for len(t.periods) > 1 {
+		for t.hasChange() {
 			t.endPeriod()
 		}
 	})

@@ -36,6 +36,7 @@ var scenarios = []struct {
 	{"Active", activeInstance, false},
 	{"ActiveInSplit", activeInstanceInSplit, false},
 	{"KeptState", keptState, false},
+	{"EventsInKeptState", eventsInKeptState, false},
 	{"SIGTERM", sigterm, false},
 	{"CallBackAtSIGTERM", callBackAtSIGTERM, false},
 	{"EventHandlerAtSIGTERM", eventHandlerAtSIGTERM, false},

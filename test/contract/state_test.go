@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -62,6 +63,41 @@ func keptState(t *testing.T, f *fixture) {
 		c.restartRouters()
 	}
 	c.verifyCount()
+}
+
+// Handlers of events call their own service during a handover, at both instances. A stop fails if its save does.
+func eventsInKeptState(t *testing.T, f *fixture) {
+	f.start(setup{documents: strings.Replace(counterService, "failover: {", "failover: {finishWithin: 5m, ", 1)})
+	file := f.write("count", "0")
+	start := func(name string) *process { return f.service(name, "COUNTER_FILE="+file, "RELEASE=0") }
+	publisher := f.peer(0)
+	expectSaved := func(want string) {
+		t.Helper()
+		if saved := string(must.Value(os.ReadFile(file))); saved != want {
+			t.Errorf("saved count = %s, want %s", saved, want)
+		}
+	}
+	one := start("one")
+	one.first("loaded", "")
+	two := start("two")
+	for range 3 {
+		must.Succeed(t, publisher.Publish(t.Context(), "com.counted", 50, false))
+	}
+	must.Succeed(t, publisher.Publish(t.Context(), "com.counted", 300, true))
+	two.first("counting", "")
+	one.stop()
+	two.first("counted", "")
+	two.stop()
+	expectSaved("5")
+
+	three := start("three")
+	three.first("loaded", "")
+	must.Succeed(t, os.Remove(file))
+	must.Succeed(t, os.Mkdir(file, 0o700)) // makes the save fail
+	three.signal(syscall.SIGTERM)
+	if code := three.exitCode(); code != 1 {
+		t.Errorf("the instance exited with %d after a failed save, want status 1", code)
+	}
 }
 
 func (c *counter) startInstance(kind string) *process {

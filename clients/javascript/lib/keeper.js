@@ -13,10 +13,10 @@ const { Tenure } = require('./tenure');
 
 /**
  * @typedef {object} Notice
- * @property {'none' | 'wait' | 'standby' | 'load' | 'save'} step
+ * @property {'none' | 'wait' | 'standby' | 'load' | 'finish' | 'save'} step
  * @property {number} [term]
  * @property {number} [since]
- * @property {number} [within] the milliseconds that a save may take; a load has them only in a planned handover
+ * @property {number} [within] the milliseconds for which the load of a planned handover waits for the standby's events
  * @property {string} [message]
  * @property {boolean} [answered]
  */
@@ -45,6 +45,8 @@ class Keeper {
   #backoff = FIRST_BACKOFF;
   /** Ends the back-off after a failed load. @type {ReturnType<typeof setTimeout> | undefined} */
   #retry;
+  /** When a planned load stops waiting for the standby's events, in the time of performance.now. */
+  #backlogDue = 0;
   #stopping = false;
   #closed = false;
   #changed = new Flag();
@@ -140,14 +142,18 @@ class Keeper {
     if (isOutdated) this.#giveUpState('another instance may have been active');
     else if (tenure && notice.term) tenure.term = notice.term;
     // The events that have waited for the election belong in the save.
-    if (notice.step === 'save' && this.#notice.step !== 'save' && this.hasState && tenure?.loaded.isSet) this.#owner.timeline.change(true);
+    const beginsFinish = notice.step === 'finish' && this.#notice.step !== 'finish';
+    if (beginsFinish && this.hasState && tenure?.loaded.isSet) this.#owner.timeline.change(true);
     this.#follow(notice);
   }
 
   /** @param {string} reason */
   #giveUpState(reason) {
     const { logger, timeline } = this.#owner;
-    if (this.#tenure?.loaded.isSet && !this.#outdated) logger.warn(`the state of term ${this.#tenure.term} is not saved: ${reason}`);
+    if (this.#tenure?.loaded.isSet && !this.#outdated) {
+      logger.warn(`the state of term ${this.#tenure.term} is not saved: ${reason}`);
+      timeline.onLoss();
+    }
     this.#outdated = true;
     timeline.interrupt();
     this.#wake();
@@ -160,6 +166,7 @@ class Keeper {
     if (refusal && refusal !== this.refusal) logger.error(refusal);
     this.refusal = refusal;
     this.#notice = notice;
+    this.#backlogDue = performance.now() + (notice.within ?? 0);
     timeline.change(notice.step === 'none' || notice.step === 'standby' ? false : undefined);
     this.#wake();
   }
@@ -172,7 +179,7 @@ class Keeper {
   #awaitedFlags() {
     const tenure = this.#tenure;
     if (!tenure) return [this.#changed];
-    return tenure.loaded.isSet ? [this.#changed, tenure.ended] : [this.#changed, tenure.ended, tenure.loaded];
+    return tenure.loaded.isSet ? [this.#changed, tenure.ended, this.#owner.timeline.changed] : [this.#changed, tenure.ended, tenure.loaded];
   }
 
   /**
@@ -186,16 +193,23 @@ class Keeper {
     if (tenure && this.#outdated && !tenure.dropped) return () => this.#drop(tenure);
     if (!notice.term || notice.answered || tenure?.saving) return undefined;
     const loaded = this.hasState && tenure?.loaded.isSet ? tenure : undefined;
+    const { timeline } = this.#owner;
+    if (notice.step === 'finish') return loaded && timeline.delayed ? undefined : () => this.#answerFinish(notice, loaded !== undefined);
     if (notice.step === 'save') return loaded ? () => this.#save(loaded, notice) : () => this.#skipSave(notice);
     if (loaded || this.#stopping) return () => this.#answerLoad(notice, loaded !== undefined);
     if (tenure) return undefined;
-    const { timeline } = this.#owner;
-    const { within } = notice;
-    return within && timeline.delaysLoad ? () => timeline.waitWhile(() => timeline.delaysLoad, within / 2) : () => this.#load(notice);
+    const left = this.#backlogDue - performance.now();
+    return left > 0 && timeline.delaysLoad ? () => waitAny([this.#changed, timeline.changed], left) : () => this.#load(notice);
   }
 
   /** @param {Notice} notice */
-  #load({ term = 0 }) {
+  #load({ term = 0, within }) {
+    const { logger, timeline } = this.#owner;
+    if (within && timeline.hasBacklog(false)) {
+      logger.error("whileActive loads before the standby's events are handled, so that they may take effect twice");
+      timeline.giveUp();
+      this.#report({ step: 'finish', term: 0 }, true);
+    }
     this.#tenure = new Tenure(this.#state, term, this.#owner);
   }
 
@@ -214,12 +228,31 @@ class Keeper {
   }
 
   /**
+   * @param {Notice} notice
+   * @param {boolean} loaded
+   */
+  #answerFinish(notice, loaded) {
+    const missed = !loaded && this.#owner.timeline.hasBacklog(undefined);
+    if (missed) this.#noteMissedEvents('the instance hands over before its load has ended');
+    this.#report(notice, missed);
+  }
+
+  /** @param {string} reason */
+  #noteMissedEvents(reason) {
+    this.#owner.logger.error(`whileActive has not saved the effects of all events: ${reason}`);
+    this.#owner.timeline.onLoss();
+  }
+
+  /**
    * @param {Tenure} tenure
    * @param {Notice} notice
    */
   async #save(tenure, notice) {
     const { timeline } = this.#owner;
-    await timeline.waitWhile(() => timeline.delayed, (notice.within ?? 0) / 2);
+    if (timeline.delayed) {
+      this.#noteMissedEvents('their handlers have outlasted failover.finishWithin');
+      timeline.giveUp();
+    }
     await this.#jobs?.running.idle();
     if (this.#notice === notice) tenure.save();
   }
@@ -241,12 +274,15 @@ class Keeper {
 
   /** @param {Tenure} tenure */
   #endTenure({ saving, dropped, failure, term }) {
-    const { logger } = this.#owner;
+    const { logger, timeline } = this.#owner;
     this.#tenure = undefined;
     this.#outdated = false;
     this.#wake();
     if (saving) {
-      if (failure) logger.error(`whileActive failed to save the state of term ${term}: ${trace(failure.error)}`);
+      if (failure) {
+        logger.error(`whileActive failed to save the state of term ${term}: ${trace(failure.error)}`);
+        timeline.onLoss();
+      }
       this.#report(this.#notice.step === 'save' ? this.#notice : { step: 'save', term }, failure !== undefined);
     } else if (!dropped) {
       logger.error(`whileActive failed to load; next attempt in ${this.#backoff / 1000} s: ${trace(failure?.error)}`);

@@ -1,4 +1,4 @@
-// Gives the process the exit status 1 if it has lost a publication or an event without noticing.
+// Gives the process the exit status 1 if it has lost a publication, an event or its state without noticing.
 'use strict';
 const { platform } = require('./node/index');
 
@@ -64,7 +64,7 @@ class Losses {
     outcome.onObserved = this.#count(stopping || !platform.handlesSignals?.());
   }
 
-  /** Records that a handler without onGap has begun to lose events, because its queue is full. */
+  /** Records that a handler without onGap has begun to lose events because its queue is full, or that a stop has lost state or events. */
   addDrop() {
     this.#count(true);
   }

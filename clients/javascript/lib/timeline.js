@@ -3,44 +3,46 @@
 // An event belongs to the period in which it has arrived. A period begins when the events of the earlier ones are handled, so that a
 // handler reads the value of its event's arrival. The events of an undecided period wait for the election.
 'use strict';
-const { Flag, waitAny } = require('./flag');
+const { Flag } = require('./flag');
 
 /**
  * @typedef {object} Period
  * @property {boolean | undefined} active undefined while the election is undecided
  * @property {boolean} begun true while the period's events may be handled
  * @property {number} open the number of its events that are not handled yet
+ * @property {boolean} wasActive true once active has been true, until a late event of the period is reported
  */
 
-// The milliseconds for which a change waits for earlier events. A hung handler must not stop those of all other topics.
-const MAX_DELAY = 20_000;
+// The milliseconds for which a change waits while no earlier event ends. A hung handler must not stop those of all other topics.
+const MAX_STALL = 20_000;
 
 /** The periods of one run. */
 class Timeline {
   active = false;
   /** The period of a new event. @type {Period} */
-  latest = { active: false, begun: true, open: 0 };
+  latest = { active: false, begun: true, open: 0, wasActive: false };
   /** True while a change waits for earlier events. */
   delayed = false;
   /** Wakes its waiters at each change. */
   changed = new Flag();
-  /** The number of waitActive calls that an event's handler may have made. An activation cannot wait for those. */
-  waitingHandlers = 0;
+  /** True once the program has read Service.active. */
+  isRead = false;
 
+  /** The number of waits for an activation that an event's handler may have begun. The activation cannot wait for those. */
+  #waitingHandlers = 0;
   #periods = [this.latest];
   #logger;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
   #stopping = false;
 
-  /** @param {import('..').Logger} logger */
-  constructor(logger) {
+  /**
+   * @param {import('..').Logger} logger
+   * @param {() => void} onLoss is called when state or events are lost
+   */
+  constructor(logger, onLoss) {
     this.#logger = logger;
-  }
-
-  /** Whether the handler of an event may be running. */
-  get isHandling() {
-    return this.#periods[0].begun && this.#periods[0].open > 0;
+    this.onLoss = onLoss;
   }
 
   /**
@@ -51,7 +53,7 @@ class Timeline {
     if (this.#stopping) active ??= false;
     for (const period of this.#periods) period.active ??= active;
     if (this.latest.active !== active) {
-      this.latest = { active, begun: false, open: 0 };
+      this.latest = { active, begun: false, open: 0, wasActive: false };
       this.#periods.push(this.latest);
     }
     this.#advance();
@@ -74,36 +76,77 @@ class Timeline {
 
   /** Applies a delayed activation at once, because the active instance's other work begins. */
   hurry() {
-    while (this.latest.active && this.#periods.length > 1) this.#endPeriod();
+    while (this.latest.active && this.#hasChange()) this.#endPeriod();
     this.#advance();
+  }
+
+  /**
+   * Runs wait, and keeps an event's handler that needs an active instance from waiting for itself.
+   * @template T
+   * @param {() => Promise<T>} wait
+   */
+  async awaitingActivation(wait) {
+    const mayBeHandler = this.#periods[0].begun && this.#periods[0].open > 0;
+    this.#waitingHandlers += Number(mayBeHandler);
+    try {
+      if (mayBeHandler) this.#advance();
+      return await wait();
+    } finally {
+      this.#waitingHandlers -= Number(mayBeHandler);
+    }
   }
 
   /** Whether the standby's events are still being handled. The predecessor's save includes them, so they must precede the load. */
   get delaysLoad() {
-    return this.delayed && this.isHandling && this.waitingHandlers === 0;
+    return this.delayed && this.#periods[0].begun && this.#waitingHandlers === 0;
   }
 
   /**
-   * Waits while earlier events cause a delay. After the timeout, it forces the latest change to take effect.
-   * @param {() => boolean} delayed
-   * @param {number} timeout
+   * Reports whether events of that value remain, apart from those whose handlers wait for an activation.
+   * @param {boolean | undefined} active
    */
-  async waitWhile(delayed, timeout) {
-    const timer = setTimeout(() => this.#giveUp(), timeout);
-    while (delayed()) await waitAny([this.changed]);
-    clearTimeout(timer);
+  hasBacklog(active) {
+    return this.#periods.reduce((open, period) => open + (period.active === active ? period.open : 0), 0) > this.#waitingHandlers;
+  }
+
+  /** Returns the period of an event that has just arrived. finishEvent must follow. */
+  addEvent() {
+    this.latest.open++;
+    return this.latest;
+  }
+
+  /**
+   * Reports an event that the program may ignore, although no standby has taken it.
+   * @param {Period} period
+   */
+  beginEvent(period) {
+    if (!period.wasActive || this.active || !this.isRead) return;
+    period.wasActive = false;
+    this.#logger.error('events that have arrived while the instance was active are handled as a standby');
+    this.onLoss();
   }
 
   /** @param {Period} period */
   finishEvent(period) {
     period.open--;
+    if (this.#timer !== undefined) this.#startTimer();
     if (this.delayed && period.open === 0) this.#advance();
   }
 
-  #giveUp() {
+  /** Makes the latest change take effect. */
+  giveUp() {
     if (this.delayed) this.#logger.warn('active changes before the handlers of earlier events have finished');
-    while (this.#periods.length > 1) this.#endPeriod();
+    while (this.#hasChange()) this.#endPeriod();
     this.#advance();
+  }
+
+  #hasChange() {
+    return this.#periods.some((period) => period.active !== this.latest.active);
+  }
+
+  #startTimer() {
+    this.#cancelTimer();
+    this.#timer = setTimeout(() => this.giveUp(), MAX_STALL);
   }
 
   #endPeriod() {
@@ -118,14 +161,19 @@ class Timeline {
   }
 
   #advance() {
-    const hurries = this.latest.active && this.waitingHandlers > 0;
-    while (this.#periods.length > 1 && (hurries || this.#periods[0].open === 0)) this.#endPeriod();
-    const [first] = this.#periods;
-    first.begun = first.active !== undefined;
-    this.active = first.active ?? false;
-    this.delayed = this.#periods.length > 1;
-    if (!first.begun) this.#cancelTimer();
-    else if (this.delayed) this.#timer ??= setTimeout(() => this.#giveUp(), MAX_DELAY);
+    const hurries = this.latest.active && this.#waitingHandlers > 0;
+    while (this.#periods.length > 1 && (this.#periods[0].open === 0 || (hurries && this.#hasChange()))) this.#endPeriod();
+    const present = this.#periods[0].active;
+    this.active = present ?? false;
+    for (const period of this.#periods) {
+      if (period.active !== present) break;
+      period.begun = present !== undefined;
+      period.wasActive ||= this.active;
+    }
+    this.delayed = this.#hasChange();
+    const blocksEvents = this.delayed && present !== undefined && this.latest.active !== undefined;
+    if (!blocksEvents) this.#cancelTimer();
+    else if (this.#timer === undefined) this.#startTimer();
     this.changed.set();
     this.changed.clear();
   }

@@ -9,13 +9,20 @@ const { Timeline } = require('../lib/timeline');
 
 function setUp(t) {
   const steps = [];
-  const timeline = new Timeline(console);
-  const session = { abilities: { x_keeps_state: true }, request: () => ({ answer: Promise.resolve() }) };
+  const failures = [];
+  const logger = { warn() {}, error() {} };
+  const timeline = new Timeline(logger, () => steps.push('loss'));
+  function request(_, [, , [step], { failed }]) {
+    if (failed) failures.push(step);
+    else if (step === 'finish') steps.push('finished');
+    return { answer: Promise.resolve() };
+  }
+  const session = { abilities: { x_keeps_state: true }, request };
   const keeper = new Keeper(function* () {
     steps.push('load');
     yield;
     steps.push('save');
-  }, [], { timeline, logger: { warn() {}, error: assert.fail } });
+  }, [], { timeline, logger });
   keeper.beginSession(session);
   void keeper.run();
   const disconnected = new Flag();
@@ -28,9 +35,9 @@ function setUp(t) {
   }
   // receiveEvent returns the function that handles the event.
   function receiveEvent() {
-    const period = timeline.latest;
-    period.open++;
+    const period = timeline.addEvent();
     return async () => {
+      timeline.beginEvent(period);
       steps.push(`event, active ${timeline.active}`);
       timeline.finishEvent(period);
       await settle();
@@ -43,7 +50,7 @@ function setUp(t) {
     await notify('load', 1, within);
     return handle;
   }
-  return { steps, timeline, session, keeper, notify, receiveEvent, electBusyStandby };
+  return { steps, failures, timeline, session, keeper, notify, receiveEvent, electBusyStandby };
 }
 
 test('the events of a lost session precede the save', async (t) => {
@@ -52,9 +59,61 @@ test('the events of a lost session precede the save', async (t) => {
   const handle = receiveEvent();
   keeper.endSession();
   keeper.beginSession(session);
-  await notify('save', 2, 600_000);
+  await notify('finish', 2);
   await handle();
-  assert.deepEqual(steps, ['load', 'event, active true', 'save']);
+  await notify('save', 2);
+  assert.deepEqual(steps, ['load', 'event, active true', 'finished', 'save']);
+});
+
+test('only the router limits the time for the events of an earlier term', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { steps, timeline, notify, receiveEvent } = setUp(t);
+  await notify('load', 1);
+  const handle = receiveEvent();
+  await notify('load', 2);
+  timeline.hurry();
+  await notify('finish', 2);
+  t.mock.timers.tick(600_000);
+  await settle();
+  await handle();
+  assert.deepEqual(steps, ['load', 'event, active true', 'finished']);
+});
+
+test('events that miss the save are a loss', async (t) => {
+  const { steps, notify, receiveEvent } = setUp(t);
+  await notify('load', 1);
+  receiveEvent();
+  await notify('finish', 1);
+  await notify('save', 1);
+  assert.deepEqual(steps, ['load', 'loss', 'save']);
+});
+
+test('events that have waited for a load in vain are reported', async (t) => {
+  const { steps, failures, notify, receiveEvent } = setUp(t);
+  receiveEvent();
+  await notify('finish', 1);
+  assert.deepEqual([steps, failures], [['loss'], ['finish']]);
+});
+
+test('events of the standby that outlast the wait of the load are reported', async (t) => {
+  const { failures, timeline, electBusyStandby } = setUp(t);
+  await electBusyStandby(1);
+  while (!timeline.active) await settle();
+  assert.deepEqual(failures, ['finish']);
+});
+
+test('a change waits while earlier events end, and the rest is a loss if they stall', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const { steps, timeline, receiveEvent } = setUp(t);
+  timeline.isRead = true;
+  timeline.change(true);
+  const handlers = [receiveEvent(), receiveEvent(), receiveEvent()];
+  timeline.change(false);
+  for (const pause of [19_000, 19_000, 21_000]) {
+    t.mock.timers.tick(pause);
+    await handlers.shift()();
+  }
+  assert.deepEqual(steps, ['event, active true', 'event, active true', 'loss', 'event, active false']);
 });
 
 test('a planned load follows the events of the standby', async (t) => {
@@ -72,8 +131,8 @@ test('a load after a crash waits for no event', async (t) => {
 });
 
 test('a load does not wait for a handler that awaits it', async (t) => {
-  const { steps, timeline, electBusyStandby } = setUp(t);
-  timeline.waitingHandlers++;
+  const { steps, failures, timeline, electBusyStandby } = setUp(t);
   await electBusyStandby(600_000);
-  assert.deepEqual(steps, ['load']);
+  await timeline.awaitingActivation(settle);
+  assert.deepEqual([steps, failures], [['load'], []]);
 });

@@ -20,6 +20,7 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self) -> None:
         self.steps: list[str] = []
         self.timeline = Timeline()
+        self.timeline.on_loss = lambda _: self.steps.append("loss")
         self.session = mock.MagicMock(abilities={"x_keeps_state": True})
         self.keeper = Keeper(self.state, [], self.timeline, ContextVar("current"), None)
         self.keeper.begin_session(self.session)
@@ -35,11 +36,17 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
         self.session.on_state_notice(notice)
         await settle()
 
+    def reports(self) -> list[tuple[str, bool]]:
+        """Returns each step that the keeper has reported, and whether it has failed."""
+        payloads = [call.args for call in self.session.codec.payload.call_args_list]
+        return [(args[0], kwargs["failed"]) for args, kwargs in payloads if "failed" in kwargs]
+
     def receive_event(self) -> Period:
         self.timeline.latest.open += 1
         return self.timeline.latest
 
     async def finish_event(self, period: Period) -> None:
+        self.timeline.begin_event(period)
         self.steps.append(f"event, active {self.timeline.active}")
         self.timeline.finish_event(period)
         await settle()
@@ -56,9 +63,53 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
         event = self.receive_event()
         self.keeper.end_session()
         self.keeper.begin_session(self.session)
-        await self.notify("save", 2, 600_000)
+        await self.notify("finish", 2)
         await self.finish_event(event)
+        self.assertEqual(self.reports()[-1], ("finish", False))
+        await self.notify("save", 2)
         self.assertEqual(self.steps, ["load", "event, active True", "save"])
+
+    async def test_only_the_router_limits_the_time_for_the_events_of_an_earlier_term(self) -> None:
+        await self.notify("load", 1)
+        event = self.receive_event()
+        with mock.patch("wamp_service._timeline._MAX_STALL", 0):
+            await self.notify("load", 2)
+            self.timeline.hurry()
+            await self.notify("finish", 2)
+        self.assertEqual(self.reports(), [("load", False), ("load", False)])
+        await self.finish_event(event)
+        self.assertEqual(self.steps, ["load", "event, active True"])
+
+    async def test_events_that_miss_the_save_are_a_loss(self) -> None:
+        await self.notify("load", 1)
+        self.receive_event()
+        await self.notify("finish", 1)
+        with self.assertLogs("wamp_service", "ERROR"):
+            await self.notify("save", 1)
+        self.assertEqual(self.steps, ["load", "loss", "save"])
+
+    async def test_events_that_have_waited_for_a_load_in_vain_are_reported(self) -> None:
+        self.receive_event()
+        with self.assertLogs("wamp_service", "ERROR"):
+            await self.notify("finish", 1)
+        self.assertEqual((self.steps, self.reports()), (["loss"], [("finish", True)]))
+
+    async def test_events_of_the_standby_that_outlast_the_wait_of_the_load_are_reported(self) -> None:
+        with self.assertLogs("wamp_service", "ERROR"):
+            await self.elect_busy_standby(1)
+            while not self.timeline.active:
+                await settle()
+        self.assertEqual(self.reports(), [("finish", True), ("load", False)])
+
+    async def test_a_change_waits_while_earlier_events_end_and_the_rest_is_a_loss_if_they_stall(self) -> None:
+        self.timeline.is_read = True
+        self.timeline.change(True)
+        first, second = self.receive_event(), self.receive_event()
+        self.timeline.change(False)
+        with mock.patch("wamp_service._timeline._MAX_STALL", 0), self.assertLogs("wamp_service", "ERROR"):
+            await self.finish_event(first)  # starts the timer anew
+            await self.finish_event(second)
+        self.assertEqual(self.steps, ["event, active True", "loss", "event, active False"])
 
     async def test_a_planned_load_follows_the_events_of_the_standby(self) -> None:
         await self.finish_event(await self.elect_busy_standby(600_000))
@@ -69,6 +120,7 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.steps, ["load"])
 
     async def test_a_load_does_not_wait_for_a_handler_that_awaits_it(self) -> None:
-        self.timeline.waiting_handlers += 1
         await self.elect_busy_standby(600_000)
-        self.assertEqual(self.steps, ["load"])
+        with self.timeline.awaiting_activation():
+            await settle()
+        self.assertEqual((self.steps, self.reports()), (["load"], [("load", False)]))

@@ -22,9 +22,10 @@ _ELECTION_WAIT = 5.0
 
 @dataclass(eq=False)
 class _Notice:
-    step: str  # "none", "wait", "standby", "load" or "save"
+    step: str  # "none", "wait", "standby", "load", "finish" or "save"
     term: int = 0
-    within: float = 0  # the seconds that a save may take; a load has them only in a planned handover
+    # For the load of a planned handover, the monotonic time at which it stops waiting for the standby's events.
+    backlog_due: float = 0
     answered: bool = False
 
 
@@ -84,7 +85,8 @@ class Keeper:
             while True:
                 changed = self._changed
                 if not await self._take_step():
-                    await wait_any(changed, *self._awaited_events())
+                    left = self._notice.backlog_due - time.monotonic()
+                    await wait_any(changed, *self._awaited_events(), timeout=left if self._awaits_backlog() else None)
         finally:
             if self._retry:
                 self._retry.cancel()
@@ -113,19 +115,22 @@ class Keeper:
     def _note_notice(self, session: Session, details: dict[str, Any]) -> None:
         if session is not self._session:
             return
-        notice = _Notice(details["step"], details["term"], details["within"] / 1000)
+        notice = _Notice(details["step"], details["term"])
+        if details["within"]:
+            notice.backlog_due = time.monotonic() + details["within"] / 1000
         if self._tenure and (notice.step == "standby" or self._tenure.term < details["since"]):
             self._give_up_state("another instance may have been active")
         elif self._tenure and notice.term:
             self._tenure.term = notice.term
-            begins_save = notice.step == "save" and self._notice.step != "save"
-            if begins_save and self.has_state and self._tenure.loaded.is_set():
+            begins_finish = notice.step == "finish" and self._notice.step != "finish"
+            if begins_finish and self.has_state and self._tenure.loaded.is_set():
                 self._timeline.change(True)  # the events that have waited for the election belong in the save
         self._follow(notice, details["message"])
 
     def _give_up_state(self, reason: str) -> None:
         if self._tenure and self._tenure.loaded.is_set() and not self._outdated:
             log.warning("the state of term %d is not saved: %s", self._tenure.term, reason)
+            self._timeline.on_loss("the state is not saved")
         self._outdated = True
         self._timeline.interrupt()
 
@@ -147,30 +152,38 @@ class Keeper:
     def _awaited_events(self) -> list[asyncio.Event]:
         tenure = self._tenure
         if not tenure:
-            return []
-        return [tenure.ended] if tenure.loaded.is_set() else [tenure.ended, tenure.loaded]
+            return [self._timeline.changed]
+        return [tenure.ended, self._timeline.changed if tenure.loaded.is_set() else tenure.loaded]
+
+    def _awaits_backlog(self) -> bool:
+        """Reports whether a planned load is due, but for the standby's events."""
+        notice = self._notice
+        is_due = notice.backlog_due > 0 and not (notice.answered or self._tenure or self._stopping)
+        return is_due and self._timeline.delays_load()
 
     async def _take_step(self) -> bool:
         """Takes the next step that is due, and reports whether there was one."""
         notice = self._notice
         tenure = self._tenure
-        is_due = notice.step in ("load", "save") and not notice.answered
+        loaded = tenure if tenure and self.has_state and tenure.loaded.is_set() else None
         if tenure and tenure.ended.is_set():
             self._end_tenure(tenure)
         elif tenure and self._outdated and not tenure.dropped:
             await self._wait_for_jobs()
             tenure.drop()
-        elif not is_due or (tenure and tenure.saving):
+        elif not notice.term or notice.answered or (tenure and tenure.saving):
             return False
-        elif notice.step == "load" and notice.within and not tenure and self._timeline.delays_load():
-            await self._timeline.wait_while(self._timeline.delays_load, notice.within / 2)
         elif notice.step == "load":
             return self._advance_load(notice)
-        elif tenure and self.has_state and tenure.loaded.is_set():
-            await self._timeline.wait_while(lambda: self._timeline.delayed, notice.within / 2)
+        elif notice.step == "finish":
+            return self._advance_finish(notice, loaded is not None)
+        elif loaded:
+            if self._timeline.delayed:
+                self._note_missed_events("their handlers have outlasted failover.finishWithin")
+                self._timeline.give_up()
             await self._wait_for_jobs()
             if self._notice is notice:
-                tenure.save()
+                loaded.save()
         else:  # nothing is loaded, so nothing has changed
             self._outdated = tenure is not None
             self._report(notice)
@@ -188,14 +201,35 @@ class Keeper:
             self._report(notice)
         elif self._stopping:
             notice.answered = True
-        elif tenure:
+        elif tenure or (self._awaits_backlog() and time.monotonic() < notice.backlog_due):
             return False
         else:
-            self._tenure = Tenure(self._function, notice.term, self._current)
+            self._load(notice)
             return True
         if self._stopping:
             self._ask("wamp.service.leave")
         return True
+
+    def _load(self, notice: _Notice) -> None:
+        if notice.backlog_due and self._timeline.has_backlog(False):
+            log.error("while_active loads before the standby's events are handled, so that they may take effect twice")
+            self._timeline.give_up()
+            self._report(_Notice("finish"), failed=True)
+        self._tenure = Tenure(self._function, notice.term, self._current)
+
+    def _advance_finish(self, notice: _Notice, loaded: bool) -> bool:
+        if loaded and self._timeline.delayed:
+            return False
+        missed = not loaded and self._timeline.has_backlog(None)
+        if missed:
+            self._note_missed_events("the instance hands over before its load has ended")
+        self._report(notice, failed=missed)
+        return True
+
+    def _note_missed_events(self, reason: str) -> None:
+        loss = f"while_active has not saved the effects of all events: {reason}"
+        log.error("%s", loss)
+        self._timeline.on_loss(loss)
 
     def _end_tenure(self, tenure: Tenure) -> None:
         self._tenure = None
@@ -204,7 +238,9 @@ class Keeper:
         if tenure.saving:
             if tenure.error:
                 log.error("while_active failed to save the state of term %d", tenure.term, exc_info=tenure.error)
-            self._report(self._notice if self._notice.step == "save" else _Notice("save", tenure.term), tenure.error)
+                self._timeline.on_loss("the state is not saved")
+            notice = self._notice if self._notice.step == "save" else _Notice("save", tenure.term)
+            self._report(notice, failed=tenure.error is not None)
         elif not tenure.dropped:
             self._fail_load(tenure)
         elif tenure.error:
@@ -214,7 +250,7 @@ class Keeper:
         log.error("while_active failed to load; next attempt in %g s", self._backoff, exc_info=tenure.error)
         self._timeline.interrupt()
         notice = self._notice if self._notice.step == "load" else _Notice("load", tenure.term)
-        self._report(notice, tenure.error)
+        self._report(notice, failed=tenure.error is not None)
         if self._retry:
             self._retry.cancel()
         self._retry = asyncio.get_running_loop().call_later(self._backoff, self._end_backoff, notice)
@@ -229,9 +265,9 @@ class Keeper:
         term = self._tenure.term if self._tenure and self.has_state else 0
         self._ask("wamp.service.keep_state", [list(key) for key in self._procedures], term=term)
 
-    def _report(self, notice: _Notice, error: BaseException | None = None) -> None:
+    def _report(self, notice: _Notice, failed: bool = False) -> None:
         notice.answered = True
-        self._ask("wamp.service.report_state", notice.step, term=notice.term, failed=error is not None)
+        self._ask("wamp.service.report_state", notice.step, term=notice.term, failed=failed)
 
     def _ask(self, uri: str, *args: Any, **kwargs: Any) -> None:
         """Calls a procedure of the router. That fails only if the session ends, and the next one starts over."""

@@ -28,7 +28,7 @@ class Losses:
         self.at_any_time = False  # true if a publication was lost that the program has not awaited
         self.during_stop = False  # true if that has happened after the stop began
         self.in_script = False  # true if that has happened in a script
-        self.dropped = ""  # describes the first drop of events that no on_gap has reported
+        self.dropped = ""  # describes the first drop of events that no on_gap has reported, or loss of add_in_stop
         self._stopping = stopping
         self._log = RefusalLog(logging.WARNING)
         # The tasks of the program that have failed in publish, oldest first.
@@ -55,6 +55,11 @@ class Losses:
     def add_drop(self, topic: str) -> None:
         """Records that a handler without on_gap has begun to lose events, because its queue is full."""
         self.dropped = self.dropped or f"events of {topic} were dropped because their handler was too slow"
+
+    def add_in_stop(self, loss: str) -> None:
+        """Records a loss of state or events if the service is stopping. An earlier one must not fail a later stop."""
+        if self._stopping.is_set():
+            self.dropped = self.dropped or loss
 
     def add_task(self, task: "asyncio.Task[None]") -> None:
         """Records a task that has failed in publish. It counts as lost unless the program retrieves its error."""

@@ -5,14 +5,16 @@ so that a handler reads the value of its event's arrival. The events of an undec
 """
 
 import asyncio
+import contextlib
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from ._tasks import log, wait_any
+from ._tasks import log
 
-# The seconds for which a change waits for earlier events. A hung handler must not stop those of all other topics.
-_MAX_DELAY = 20.0
+# The seconds for which a change waits while no earlier event ends. A hung handler must not stop all other topics.
+_MAX_STALL = 20.0
+_LATE_EVENTS = "events that have arrived while the instance was active are handled as a standby"
 
 
 @dataclass(eq=False, slots=True)
@@ -20,6 +22,7 @@ class Period:
     active: bool | None  # None while the election is undecided
     begun: bool = False  # true while the period's events may be handled
     open: int = 0  # the number of its events that are not handled yet
+    was_active: bool = False  # true once active has been true, until a late event of the period is reported
 
 
 class Timeline:
@@ -30,17 +33,14 @@ class Timeline:
         self.latest = Period(False, begun=True)  # the period of a new event
         self.delayed = False  # true while a change waits for earlier events
         self.changed = asyncio.Event()  # replaced at each change, so that no waiter has to clear it
-        # The number of wait_active calls that an event's handler may have made. An activation cannot wait for those.
-        self.waiting_handlers = 0
+        self.is_read = False  # true once the program has read Service.active
+        self.on_loss: Callable[[str], None] = lambda _: None
+        # The number of waits for an activation that an event's handler may have begun. It cannot wait for those.
+        self._waiting_handlers = 0
         self._periods = deque([self.latest])
         self._on_begin: dict[Callable[[], None], None] = {}
         self._timer: asyncio.TimerHandle | None = None
         self._stopping = False
-
-    @property
-    def is_handling(self) -> bool:
-        """Whether the handler of an event may be running."""
-        return self._periods[0].begun and self._periods[0].open > 0
 
     def change(self, active: bool | None) -> None:
         """Sets the value for the events that arrive from now on, and for those that wait for the election."""
@@ -69,41 +69,65 @@ class Timeline:
 
     def hurry(self) -> None:
         """Applies a delayed activation at once, because the active instance's other work begins."""
-        while self.latest.active and len(self._periods) > 1:
+        while self.latest.active and self._has_change():
             self._end_period()
         self._advance()
+
+    @contextlib.contextmanager
+    def awaiting_activation(self) -> Iterator[None]:
+        """Keeps an event's handler that needs an active instance from waiting for itself."""
+        may_be_handler = self._periods[0].begun and self._periods[0].open > 0
+        self._waiting_handlers += may_be_handler
+        try:
+            if may_be_handler:
+                self._advance()
+            yield
+        finally:
+            self._waiting_handlers -= may_be_handler
 
     def delays_load(self) -> bool:
         """Reports whether the standby's events are still being handled.
 
         The predecessor's save includes them, so they must not change the loaded state.
         """
-        return self.delayed and self.is_handling and not self.waiting_handlers
+        return self.delayed and self._periods[0].begun and not self._waiting_handlers
 
-    async def wait_while(self, delayed: Callable[[], bool], timeout: float) -> None:
-        """Waits while earlier events cause a delay. After the timeout, it forces the latest change to take effect."""
-        timer = asyncio.get_running_loop().call_later(timeout, self._give_up)
-        try:
-            while delayed():
-                await wait_any(self.changed)
-        finally:
-            timer.cancel()
+    def has_backlog(self, active: bool | None) -> bool:
+        """Reports whether events of that value remain, apart from those whose handlers wait for an activation."""
+        return sum(period.open for period in self._periods if period.active is active) > self._waiting_handlers
 
     def call_at_begin(self, callback: Callable[[], None]) -> None:
         """Calls callback once, when a further period may have begun."""
         self._on_begin[callback] = None
 
+    def begin_event(self, period: Period) -> None:
+        """Reports an event that the program may ignore, although no standby has taken it."""
+        if period.was_active and not self.active and self.is_read:
+            period.was_active = False
+            log.error(_LATE_EVENTS)
+            self.on_loss(_LATE_EVENTS)
+
     def finish_event(self, period: Period) -> None:
         period.open -= 1
+        if self._timer:
+            self._start_timer()
         if self.delayed and not period.open:
             self._advance()
 
-    def _give_up(self) -> None:
+    def give_up(self) -> None:
+        """Makes the latest change take effect."""
         if self.delayed:
             log.warning("active changes before the handlers of earlier events have finished")
-        while len(self._periods) > 1:
+        while self._has_change():
             self._end_period()
         self._advance()
+
+    def _has_change(self) -> bool:
+        return any(period.active is not self.latest.active for period in self._periods)
+
+    def _start_timer(self) -> None:
+        self._cancel_timer()
+        self._timer = asyncio.get_running_loop().call_later(_MAX_STALL, self.give_up)
 
     def _end_period(self) -> None:
         self._periods.popleft().begun = True
@@ -115,17 +139,21 @@ class Timeline:
             self._timer = None
 
     def _advance(self) -> None:
-        hurries = self.latest.active and self.waiting_handlers
-        while len(self._periods) > 1 and (hurries or not self._periods[0].open):
+        hurries = self.latest.active and self._waiting_handlers
+        while len(self._periods) > 1 and (not self._periods[0].open or (hurries and self._has_change())):
             self._end_period()
-        first = self._periods[0]
-        first.begun = first.active is not None
-        self.active = bool(first.active)
-        self.delayed = len(self._periods) > 1
-        if not first.begun:
+        present = self._periods[0].active
+        self.active = bool(present)
+        for period in self._periods:
+            if period.active is not present:
+                break
+            period.begun = present is not None
+            period.was_active |= self.active
+        self.delayed = self._has_change()
+        if not self.delayed or present is None or self.latest.active is None:  # no event waits for a handler
             self._cancel_timer()
-        elif self.delayed and not self._timer:
-            self._timer = asyncio.get_running_loop().call_later(_MAX_DELAY, self._give_up)
+        elif not self._timer:
+            self._start_timer()
         self.changed.set()
         self.changed = asyncio.Event()
         callbacks, self._on_begin = self._on_begin, {}

@@ -104,10 +104,15 @@ func (d *Dealer) declaredID(reg *registration) wamp.ID {
 }
 
 // admitDuringHandover reports whether a callee that is being replaced in a handover still gets the call d, because its open
-// invocations may depend on d. It returns the election term for the call, and records the reason in inv. Called with mu
-// held.
+// invocations or its last events may depend on d. It returns the election term for the call, and records the reason in inv.
+// Called with mu held.
 func (cl *calleeSide) admitDuringHandover(d *calls.Delivery, inv *invocation) (term uint64, ok bool) {
-	term, inv.admittedAsNested = cl.admitNested(d)
+	if c, local := d.Caller.(*call); local && c.client.connection == cl.connection {
+		if term, ok = d.AdmittedForEvents(); ok {
+			return term, true
+		}
+		term, inv.admittedAsNested = cl.admitNested(d)
+	}
 	if !inv.admittedAsNested {
 		term, inv.admittedAsCallback = d.AdmittedAsCallback()
 	}
@@ -117,14 +122,10 @@ func (cl *calleeSide) admitDuringHandover(d *calls.Delivery, inv *invocation) (t
 // termDetail is the key in INVOCATION.Details for the election term, which callees use for fencing.
 const termDetail = "_term"
 
-// admitNested reports whether d is a call of the session to itself that is allowed during a handover, because one of the
+// admitNested reports whether d, a call of the session to itself, is allowed during a handover, because one of the
 // session's unfinished invocations may need the result. A call that was admitted in this way does not count as such an
 // invocation, or the handover might never end. Called with mu held.
 func (cl *calleeSide) admitNested(d *calls.Delivery) (term uint64, ok bool) {
-	c, local := d.Caller.(*call)
-	if !local || c.client.connection != cl.connection {
-		return 0, false
-	}
 	for _, inv := range cl.invocations.All() {
 		_, finishing := d.Finishing(inv.registration.id, cl.session.ID)
 		if finishing && !inv.admittedAsNested && cl.policyOf(&inv) == callsettings.Wait {

@@ -46,6 +46,8 @@ const (
 	SaveFailed
 	// SaveOverdue means that a handover has stopped waiting for the instance's save.
 	SaveOverdue
+	// EventsMissed means that the instance has not handled its earlier events before a load or a save.
+	EventsMissed
 )
 
 // MaxProgressTopics is the most topics for which one lease call can report a job's progress. Further topics are ignored.

@@ -13,6 +13,14 @@ import (
 // maxStateProcedures is how many of an instance's procedures are searched for the election that its state follows.
 const maxStateProcedures = 1024
 
+// failedSteps and overdueSteps map a step to the event that reports its failure, and its timeout.
+var (
+	failedSteps = map[wampext.StateStep]JobEventKind{
+		wampext.StateLoad: LoadFailed, wampext.StateFinish: EventsMissed, wampext.StateSave: SaveFailed,
+	}
+	overdueSteps = map[wampext.StateStep]JobEventKind{wampext.StateFinish: EventsMissed, wampext.StateSave: SaveOverdue}
+)
+
 // keepState implements wamp.service.keep_state.
 func (m *Meta) keepState(a *arguments) (result, error) {
 	procedures, err := a.procedureList()
@@ -36,27 +44,20 @@ func (m *Meta) stateListener(caller *session.Session) election.StateListener {
 			}
 		},
 		Failed: func(procedure registry.ProcedureKey, step wampext.StateStep) {
-			kind := SaveFailed
-			if step == wampext.StateLoad {
-				kind = LoadFailed
-			}
-			m.noteJob(kind, caller, procedure)
+			m.noteJob(failedSteps[step], caller, procedure)
 		},
-		SaveOverdue: func(procedure registry.ProcedureKey) { m.noteJob(SaveOverdue, caller, procedure) },
+		Overdue: func(procedure registry.ProcedureKey, step wampext.StateStep) {
+			m.noteJob(overdueSteps[step], caller, procedure)
+		},
 	}
 }
 
 // reportState implements wamp.service.report_state.
 func (m *Meta) reportState(a *arguments) (result, error) {
 	name, _, _ := a.str(0, "step", true)
-	report := election.StateReport{Session: a.caller.ID}
-	switch wampext.StateStep(name) {
-	case wampext.StateLoad:
-		report.Step = wampext.StateLoad
-	case wampext.StateSave:
-		report.Step = wampext.StateSave
-	default:
-		return result{}, a.invalid("step", "must be load or save")
+	report := election.StateReport{Session: a.caller.ID, Step: wampext.StateStep(strings.Clone(name))}
+	if _, known := failedSteps[report.Step]; !known {
+		return result{}, a.invalid("step", "must be load, finish or save")
 	}
 	var err error
 	report.Term, err = a.term("term")

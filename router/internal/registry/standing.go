@@ -164,10 +164,12 @@ type Tenure struct {
 	Obsolete bool `cbor:"43,keyasint,omitempty"`
 	// StateProcedure is the procedure whose election the callee's state follows, if it keeps state.
 	StateProcedure ProcedureKey `cbor:"55,keyasint,omitzero"`
-	// Saving is true in the last step of a handover, in which the callee saves its state. Heir is then the stamp of the planned
-	// successor, or 0.
+	// Saving is true in the last step of a handover, in which the callee finishes its events and saves its state. Heir is then the
+	// stamp of the planned successor, or 0.
 	Saving bool   `cbor:"53,keyasint,omitempty"`
 	Heir   uint64 `cbor:"54,keyasint,omitempty"`
+	// FinishesEvents is true in that step until the events are handled. The callee meanwhile gets the calls of its own session.
+	FinishesEvents bool `cbor:"56,keyasint,omitempty"`
 }
 
 // Succession converts s to a succession.Instance, the input for choosing the next active callee.

@@ -12,6 +12,7 @@ import (
 // stateFailureKinds maps the events that report a failed load or save to their kinds.
 var stateFailureKinds = map[meta.JobEventKind]view.StateFailure{
 	meta.LoadFailed: view.LoadFailure, meta.SaveFailed: view.SaveFailure, meta.SaveOverdue: view.OverdueSave,
+	meta.EventsMissed: view.MissedEvents,
 }
 
 // stateFailureKey identifies a series of failed loads or saves. It names no session, since an instance often stops right after

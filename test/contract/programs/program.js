@@ -56,6 +56,13 @@ function addCounter(service, file) {
       return ++count;
     });
   }
+  service.subscribe('com.counted', async ([ms, evenAsStandby]) => {
+    if (!service.active && !evenAsStandby) return;
+    emit('counting');
+    await sleep(ms);
+    await service.call('com.counter.add', [0]);
+    emit('counted');
+  });
 }
 
 /** @param {Service} service */

@@ -68,6 +68,14 @@ def add_counter(service: Service, file: Path) -> None:
     for suffix in ["", *range(int(os.environ["RELEASE"]))]:
         service.procedure(f"com.counter.add{suffix}")(add)
 
+    @service.subscribe("com.counted")
+    async def on_counted(ms: int, even_as_standby: bool) -> None:
+        if service.active or even_as_standby:
+            emit("counting")
+            await asyncio.sleep(ms / 1000)
+            await service.call("com.counter.add", 0)
+            emit("counted")
+
 
 def add_procedures(service: Service) -> None:
     if "COUNTER_FILE" in os.environ:

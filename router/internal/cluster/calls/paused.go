@@ -77,6 +77,18 @@ func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok boo
 	return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 }
 
+// AdmittedForEvents reports whether the local callee handles its last events before a handover, so that it may get this call if
+// its own session has made it. It also returns the election term. It must be called under the mutex that guards the callee's
+// open invocations.
+func (d *Delivery) AdmittedForEvents() (term uint64, ok bool) {
+	v := d.procedure.Callees()
+	e := v.FindLocal(d.Stamp)
+	if e != nil && finishing(v, e) && v.Tenure(e).FinishesEvents {
+		return d.calls.table.TermOf(v, e, d.calls.clock.Now)
+	}
+	return 0, false
+}
+
 func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
 	return finishing(v, e) && v.Tenure(e).Callbacks
 }

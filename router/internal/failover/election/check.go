@@ -83,7 +83,8 @@ func (m *Machine) checkPublishedPhase(el *election, e *registry.Entry) error {
 		return errors.New("a tenure is in the wrong list, or has the wrong kind of scope")
 	case record.Obsolete && s.phase == Active:
 		return errors.New("an obsolete tenure is active")
-	case s.stage != stateless && !s.phase.isElected(), record.Saving != (s.stage >= alertingHeir), record.Saving && s.phase != Finishing:
+	case s.stage != stateless && !s.phase.isElected(), record.Saving != (s.stage >= alertingHeir), record.Saving && s.phase != Finishing,
+		record.FinishesEvents && !record.Saving:
 		return fmt.Errorf("phase %v does not agree with the stage %d of the state", s.phase, s.stage)
 	case record.Away && !record.Left:
 		return errors.New("a record is away and has not left")

@@ -18,7 +18,7 @@ import (
 //     longcallwait.go.
 //  2. Stopping: the job is asked to stop, and has finishWithin to release the lease. Calls are still delivered.
 //  3. Finishing: new calls wait until the open calls have ended. The open calls may still call their own service.
-//  4. A holder with state saves it; see keptstate.go.
+//  4. A holder with state finishes its events, and saves; see keptstate.go.
 //  5. The holder names its successor, claims again itself, or becomes a standby.
 //
 // If the reason for the handover disappears before the save or the last step, or a call turns out to be long in phase Finishing, the

@@ -32,13 +32,12 @@ type StateRequest struct {
 // StateListener receives what concerns the state of one session. The router calls its functions in order, without locks.
 type StateListener struct {
 	Notify func(wampext.StateNotice)
-	// Failed is called when the session has reported a failed load or save, and SaveOverdue when a handover has stopped
-	// waiting for its save. The state follows the election of procedure.
-	Failed      func(procedure Key, step wampext.StateStep)
-	SaveOverdue func(procedure Key)
+	// Failed is called when the session has reported a failed step, and Overdue when a handover has stopped waiting for one.
+	// The state follows the election of procedure.
+	Failed, Overdue func(procedure Key, step wampext.StateStep)
 }
 
-// StateReport is a local session's report that the load or the save of a term has ended.
+// StateReport is a local session's report that a step of a term has ended.
 type StateReport struct {
 	Session wamp.ID
 	Step    wampext.StateStep
@@ -59,7 +58,7 @@ type keeper struct {
 	term, currentSince uint64
 	// loadFailed is true from a failed load until the instance is ready for its next attempt.
 	loadFailed bool
-	// inherits is true from when the instance is named as the heir of a holder, until it saves or becomes a standby.
+	// inherits is true from when the instance is named as the heir of a holder, until it finishes or becomes a standby.
 	inherits bool
 	// stopping is true once the instance has announced its stop. departing is true once the router ends the session, and
 	// relies on the instance's return. Neither is cleared.
@@ -131,7 +130,7 @@ func (m *Machine) wakeKeeper(session wamp.ID) {
 	}
 }
 
-// ReportState records the end of a load or a save. Only a failure counts after the tenure has ended.
+// ReportState records the end of a step. Only a failure counts after the tenure has ended.
 func (m *Machine) ReportState(r StateReport) {
 	k := m.keepers.bySession[r.Session]
 	if k == nil {
@@ -157,6 +156,8 @@ func (m *Machine) ReportState(r StateReport) {
 		k.currentSince = c.currentSince
 		k.loadFailed = false
 		m.evaluateActiveNow(c.key, r.Session)
+	case r.Step == wampext.StateFinish && c.stage == finishingEvents:
+		c.stage = finishingCalls
 	case r.Step == wampext.StateSave && c.stage == saving:
 		c.stage = saved
 	}
@@ -214,7 +215,7 @@ func (m *Machine) statefulHolder(session wamp.ID) (oldest *candidate) {
 	return oldest
 }
 
-// notifyKeepers sends the notices that have changed. Those to save come last, so that a successor at this router already keeps
+// notifyKeepers sends the notices that have changed. Those to finish come last, so that a successor at this router already keeps
 // its events.
 func (m *Machine) notifyKeepers() {
 	if m.scheduler.ticked {
@@ -228,7 +229,7 @@ func (m *Machine) notifyKeepers() {
 	}
 	sessions := slices.Sorted(maps.Keys(m.keepers.due))
 	m.keepers.due = nil
-	var saves []func()
+	var last []func()
 	for _, session := range sessions {
 		k := m.keepers.bySession[session]
 		if k == nil {
@@ -240,13 +241,13 @@ func (m *Machine) notifyKeepers() {
 		}
 		k.told = notice
 		notify := func() { k.listener.Notify(notice) }
-		if notice.Step == wampext.StateSave {
-			saves = append(saves, notify)
+		if notice.Step == wampext.StateFinish {
+			last = append(last, notify)
 		} else {
 			m.Out.Callbacks = append(m.Out.Callbacks, notify)
 		}
 	}
-	m.Out.Callbacks = append(m.Out.Callbacks, saves...)
+	m.Out.Callbacks = append(m.Out.Callbacks, last...)
 }
 
 // noticeFor returns the present step of a session with state, and schedules the next check of that step.
@@ -299,18 +300,19 @@ func (m *Machine) noticeForHolder(c *candidate, k *keeper) wampext.StateNotice {
 		return wampext.StateNotice{Step: wampext.StateWait}
 	}
 	c.electedVersion = 0
-	notice := wampext.StateNotice{Step: wampext.StateLoad, Term: c.next.Term, Since: c.currentSince}
-	if k.inherits {
-		notice.Within = c.finishWithin()
-	}
+	notice := wampext.StateNotice{Step: wampext.StateFinish, Term: c.next.Term, Since: c.currentSince}
+	k.inherits = k.inherits && c.stage < finishingEvents
 	switch {
+	case c.stage < finishingEvents:
+		notice.Step = wampext.StateLoad
+		if k.inherits {
+			notice.Within = c.finishWithin()
+		}
 	case c.stage < saving:
 	case k.told.Step != wampext.StateSave && m.ledger.Suspended(c.id()): // another instance may be at work
 		add(&m.keepers.polled, c.entry.Session)
 	default:
-		k.inherits = false
 		notice.Step = wampext.StateSave
-		notice.Within = c.finishWithin()
 	}
 	return notice
 }

@@ -5,13 +5,16 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/rules/succession"
+	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/failover/tenure"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // The tenure of an instance with state has two more steps. It begins with a load, during which other routers see the phase
 // Finishing, so that calls wait. A planned handover ends with a save, after the job and the calls. The successor first begins to
-// keep its events, so that none falls between the two instances. keeper.go exchanges the messages with the instances.
+// keep its events, so that none falls between the two instances. The holder then handles those that it has. They get finishWithin,
+// and so does the save, which a backlog must not make overdue. keeper.go exchanges the messages with the instances.
 //
 // A holder that succeeds itself skips the save, and its next tenure finds that its state is still current.
 
@@ -19,12 +22,14 @@ import (
 type stateStage uint8
 
 const (
-	stateless    stateStage = iota // the candidate is no holder, or keeps no state in this election
-	loading                        // the holder gets no calls and no lease
-	loaded                         // the holder serves
-	alertingHeir                   // the holder has finished, and waits until its successor keeps its events
-	saving                         // the holder saves, or is about to be told so
-	saved                          // the save has ended, or is no longer awaited
+	stateless       stateStage = iota // the candidate is no holder, or keeps no state in this election
+	loading                           // the holder gets no calls and no lease
+	loaded                            // the holder serves
+	alertingHeir                      // the holder has finished, and waits until its successor keeps its events
+	finishingEvents                   // the holder handles its last events, and gets the calls that their handlers make
+	finishingCalls                    // the holder answers the last of those calls
+	saving                            // the holder saves, or is about to be told so
+	saved                             // the save has ended, or is no longer awaited
 )
 
 // keptState describes the state of a holder. It is zero outside a tenure.
@@ -35,8 +40,10 @@ type keptState struct {
 	// electedVersion is the version of this router's list that shows the holder. It is 0 once the other routers have
 	// acknowledged that version. The instance is told to load or save only then; see tenure/latest.go.
 	electedVersion uint64
-	// stageEndsAt is the deadline of the stages alertingHeir and saving.
+	// stageEndsAt is the deadline of the stages from alertingHeir to saving. finishingEvents and finishingCalls share one.
 	stageEndsAt time.Time
+	// lastAbandoned is the largest id of the invocations that the handover has stopped waiting for, or 0.
+	lastAbandoned wamp.ID
 	// handoverPending is true if a handover is in progress, or is due and does not wait without limit.
 	handoverPending bool
 }
@@ -135,14 +142,14 @@ func (m *Machine) beginSave(c *candidate, next handoverPlan) {
 	c.stage = alertingHeir
 	c.next.Saving = true
 	c.stageEndsAt = m.now.Add(PingWait)
-	m.setAcceptsCallbacks(c, false)
+	c.lastAbandoned = m.openCallsOf(c).Newest
 	if c.switchover != nil {
 		c.switchover.handedOver = true
 	}
 	m.advanceSave(c, next, true)
 }
 
-// advanceSave waits for the save of the holder c, and then ends its tenure. If no handover is due any more, c claims again,
+// advanceSave waits for the events and the save of the holder c, and then ends its tenure. If no handover is due any more, c claims again,
 // since it has to load anyway.
 func (m *Machine) advanceSave(c *candidate, next handoverPlan, due bool) {
 	c.next.Heir = 0
@@ -156,14 +163,25 @@ func (m *Machine) advanceSave(c *candidate, next handoverPlan, due bool) {
 	case !m.canSave(c):
 		c.stage = saved
 	case c.stage == alertingHeir && (heirIsReady || overdue):
-		c.stage = saving
+		c.stage = finishingEvents
 		c.stageEndsAt = m.now.Add(c.finishWithin())
-		m.keepers.bySession[c.entry.Session].term = 0
+	// A change of FinishesEvents is in effect only when c is next evaluated, so the calls are not counted before.
+	case c.stage == finishingCalls && !c.next.FinishesEvents && m.openCallsOf(c).Newest <= c.lastAbandoned:
+		m.enterSaving(c)
+	case (c.stage == finishingEvents || c.stage == finishingCalls) && overdue:
+		m.reportOverdue(c, wampext.StateFinish)
+		m.enterSaving(c)
 	case c.stage == saving && overdue:
+		m.reportOverdue(c, wampext.StateSave)
 		c.stage = saved
-		m.reportOverdueSave(c)
 	}
+	c.next.FinishesEvents = c.stage == finishingEvents
+	// A handler may also wait for another service that calls back.
+	finishingFor := c.finishWithin() - c.stageEndsAt.Sub(m.now)
+	m.setAcceptsCallbacks(c, c.stage == finishingEvents && finishingFor >= allowCallbacksAfter)
 	switch {
+	case c.stage == finishingCalls:
+		m.poll(c)
 	case c.stage != saved:
 		m.pollAfter(c, pollInterval)
 	case due:
@@ -173,10 +191,16 @@ func (m *Machine) advanceSave(c *candidate, next handoverPlan, due bool) {
 	}
 }
 
-func (m *Machine) reportOverdueSave(c *candidate) {
-	m.logger.Warn("the active callee has not saved its state within failover.finishWithin",
-		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session)
-	report := m.keepers.bySession[c.entry.Session].listener.SaveOverdue
+func (m *Machine) enterSaving(c *candidate) {
+	c.stage = saving
+	c.stageEndsAt = m.now.Add(c.finishWithin())
+	m.keepers.bySession[c.entry.Session].term = 0
+}
+
+func (m *Machine) reportOverdue(c *candidate, step wampext.StateStep) {
+	m.logger.Warn("the active callee has not finished its events or its save within failover.finishWithin",
+		"procedure", c.key.URI, "realm", c.key.Realm, "session", c.entry.Session, "step", step)
+	report := m.keepers.bySession[c.entry.Session].listener.Overdue
 	procedure := c.next.StateProcedure
-	m.Out.Callbacks = append(m.Out.Callbacks, func() { report(procedure) })
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { report(procedure, step) })
 }

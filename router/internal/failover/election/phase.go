@@ -76,6 +76,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	c.handoverPending = c.stage != stateless && phases[to].handsOver
 	c.next.Saving = false
 	c.next.Heir = 0
+	c.next.FinishesEvents = false
 	m.setAcceptsCallbacks(c, false)
 	c.next.Idle = false
 	c.reregistered = c.reregistered && to.isElected()

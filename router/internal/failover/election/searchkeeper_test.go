@@ -28,9 +28,9 @@ func (w *clusterState) announceState(r *router, own *instance) {
 	session := own.session
 	own.memory.owed = wampext.StateNotice{}
 	r.machine.KeepState(StateRequest{Session: session, Procedures: procedures[:1], Term: own.memory.term, Listener: StateListener{
-		Notify:      func(notice wampext.StateNotice) { shared.cluster.deliverStateNotice(session, notice) },
-		Failed:      func(Key, wampext.StateStep) {},
-		SaveOverdue: func(Key) { shared.cluster.judgeOverdueSave(session) },
+		Notify:  func(notice wampext.StateNotice) { shared.cluster.deliverStateNotice(session, notice) },
+		Failed:  func(Key, wampext.StateStep) {},
+		Overdue: func(Key, wampext.StateStep) { shared.cluster.judgeOverdueSave(session) },
 	}})
 }
 
@@ -70,6 +70,8 @@ func (w *clusterState) performStateStep(index int) {
 	own.memory.owed = wampext.StateNotice{}
 	report := StateReport{Session: own.session, Step: notice.Step, Term: notice.Term}
 	switch {
+	case notice.Step == wampext.StateFinish:
+		w.addTraceLine("  %s finishes its events", name)
 	case notice.Step == wampext.StateSave:
 		w.addTraceLine("  %s saves", name)
 		if !w.disturbed && (own.calls[0].open || own.job.term != 0) {

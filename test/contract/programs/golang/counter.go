@@ -42,4 +42,17 @@ func addCounter(service *client.Service, file string) {
 	for i := range release {
 		service.Procedure(fmt.Sprint("com.counter.add", i), add)
 	}
+	service.Subscribe("com.counted", func(e *client.Event) {
+		var milliseconds int
+		var evenAsStandby bool
+		err := e.Decode(&milliseconds, &evenAsStandby)
+		if active, _ := service.Active(); err != nil || (!active && !evenAsStandby) {
+			return
+		}
+		emit("counting", nil)
+		time.Sleep(time.Duration(milliseconds) * time.Millisecond)
+		if _, err := service.Call(e.Context(), "com.counter.add", 0); err == nil {
+			emit("counted", nil)
+		}
+	})
 }

@@ -25,6 +25,8 @@ type counters struct {
 	stepTime time.Duration
 	// failing holds the steps that fail, such as "one loads".
 	failing sync.Map
+	// delays maps a step to the time that it takes in addition to stepTime.
+	delays sync.Map
 }
 
 func newCounters(t *testing.T, c *routertest.Cluster) *counters {
@@ -34,6 +36,9 @@ func newCounters(t *testing.T, c *routertest.Cluster) *counters {
 func (s *counters) step(what string) error {
 	s.steps <- what
 	time.Sleep(s.stepTime)
+	if delay, ok := s.delays.Load(what); ok {
+		time.Sleep(delay.(time.Duration))
+	}
 	if _, fails := s.failing.Load(what); fails {
 		return errors.New("database is down")
 	}
@@ -41,6 +46,11 @@ func (s *counters) step(what string) error {
 }
 
 func (s *counters) service(name string, routers ...int) *client.Service {
+	service, _ := s.serviceWithCount(name, routers...)
+	return service
+}
+
+func (s *counters) serviceWithCount(name string, routers ...int) (*client.Service, *atomic.Int64) {
 	service := newService(s.c, name, routers...)
 	var count atomic.Int64
 	service.WhileActive(func(_ context.Context, tenure *client.Tenure) error {
@@ -69,7 +79,7 @@ func (s *counters) service(name string, routers ...int) *client.Service {
 			count.Add(1)
 		}
 	})
-	return service
+	return service, &count
 }
 
 func (s *counters) start(name string, routers ...int) func() {
@@ -306,6 +316,7 @@ func TestStateDoesNotDelayATakeOver(t *testing.T) {
 		if took := timeToAnswer(t, caller); took > 50*time.Millisecond {
 			t.Errorf("the standby answered after %v, want at most 50ms", took)
 		}
+		s.expect("two loads", "one drops")
 	})
 }
 

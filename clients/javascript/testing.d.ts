@@ -81,7 +81,7 @@ export class TestClient<out Api = any> {
   constructor(service: AnyService<Api>, options?: TestClientOptions);
   /** The events that the Service has published, oldest first. */
   readonly published: Published[];
-  /** The value of `Service.active`, which is true at first. Setting it does not affect calls, jobs and state. */
+  /** The value of `Service.active`, true at first. A change follows earlier events, and does not affect calls, jobs and state. */
   active: boolean;
 
   /** Answers the Service's calls of a procedure. Other calls reach its own handlers, or fail with no_such_procedure. */

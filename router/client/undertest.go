@@ -82,6 +82,10 @@ func (u *serviceUnderTest) Unload(term uint64, saves bool) error {
 	defer tenure.drop()
 	tenure.term.Store(term)
 	if saves {
+		t := u.service.candidacy.timeline
+		for changed := t.nextChange(); t.delayed.Load(); changed = t.nextChange() {
+			<-changed
+		}
 		close(tenure.saveDue)
 	} else {
 		tenure.drop()

@@ -50,8 +50,6 @@ class TestRun extends Run {
    */
   readers = new Map();
   readerAdded = new Flag();
-  /** The value of TestClient.active. */
-  chosen = true;
   /** The default term of calls, jobs, loads and saves. */
   term = 1;
   /** The errors not yet thrown to the test, from onSession callbacks and from handlers of the Service's own events. @type {unknown[]} */
@@ -76,6 +74,7 @@ class TestRun extends Run {
     this.serviceAttributes = serviceAttributes;
     this.active = true;
     for (const [key, declaration] of [...declared.procedures, ...declared.registrations]) this.#addProcedure(key, declaration);
+    this.timeline.change(true);
     this.ready.set();
   }
 
@@ -96,7 +95,7 @@ class TestRun extends Run {
   }
 
   isChosen() {
-    return this.chosen;
+    return this.timeline.active;
   }
 
   isRegistered() {
@@ -155,7 +154,8 @@ class TestRun extends Run {
     if (!this.realistic || addressed || !admitsAttributes(options, this.serviceAttributes)) return;
     const event = this.store(topic, { ...custom }, payload);
     if (options.exclude_me !== false) return;
-    this.#ownEvents = this.#ownEvents.then(() => this.passToHandlers(event)).catch((error) => this.failures.push(error));
+    const earlier = this.#ownEvents;
+    this.#ownEvents = this.inTurn(earlier, () => this.passToHandlers(event)).catch((error) => this.failures.push(error));
   }
 
   /**
@@ -181,6 +181,24 @@ class TestRun extends Run {
    */
   #transmit(type, fields, payload) {
     return this.serializer.asReceived(encodeMessage(this.settings, type, 1, fields, payload));
+  }
+
+  /**
+   * Runs handle as an event that arrives now, in its place among the changes of Service.active.
+   * @template T
+   * @param {Promise<unknown> | undefined} earlier has to resolve first
+   * @param {() => Promise<T>} handle
+   */
+  async inTurn(earlier, handle) {
+    const { timeline } = this;
+    const period = timeline.addEvent();
+    try {
+      if (earlier) await earlier;
+      while (!period.begun) await waitAny([timeline.changed]);
+      return await handle();
+    } finally {
+      timeline.finishEvent(period);
+    }
   }
 
   /** @param {Delivered} event */
@@ -259,12 +277,11 @@ class TestClient {
   }
 
   get active() {
-    return this.#run.chosen;
+    return this.#run.timeline.latest.active === true;
   }
 
   set active(active) {
-    this.#run.chosen = Boolean(active);
-    this.#run.timeline.change(this.#run.chosen);
+    this.#run.timeline.change(Boolean(active));
   }
 
   async takeOver({ term = this.#run.term } = {}) {
@@ -272,9 +289,10 @@ class TestClient {
     run.term = term;
     this.#firstLoad ??= Promise.resolve();
     if (run.declared.whileActive && !this.#tenure) {
+      run.timeline.change(undefined);
+      while (run.timeline.delaysLoad && !run.timeline.active) await waitAny([run.timeline.changed]);
       const tenure = new Tenure(run.declared.whileActive, term, run);
       this.#tenure = tenure;
-      this.active = false;
       await waitAny([tenure.loaded, tenure.ended]);
       if (!tenure.loaded.isSet) await this.losePlace();
     }
@@ -282,29 +300,33 @@ class TestClient {
   }
 
   handOver() {
-    return this.#endTenure((tenure) => tenure.save());
+    return this.#endTenure(true);
   }
 
   losePlace() {
-    return this.#endTenure((tenure) => tenure.drop());
+    return this.#endTenure(false);
   }
 
-  /** @param {(tenure: Tenure) => void} end */
-  async #endTenure(end) {
+  /** @param {boolean} saves */
+  async #endTenure(saves) {
+    const { timeline } = this.#run;
     const tenure = this.#tenure;
     this.#firstLoad ??= Promise.resolve();
     this.#tenure = undefined;
+    if (!saves) timeline.interrupt();
     this.active = false;
+    while (timeline.delayed) await waitAny([timeline.changed]);
     if (!tenure) return;
     tenure.term = this.#run.term;
-    end(tenure);
+    if (saves) tenure.save();
+    else tenure.drop();
     await waitAny([tenure.ended]);
     if (tenure.failure) throw tenure.failure.error;
   }
 
   /** Runs the first load of whileActive. The constructor cannot, because the test adds its stand-ins afterwards. */
   #loadOnce() {
-    if (!this.#firstLoad && this.#run.chosen) this.#firstLoad = this.takeOver();
+    if (!this.#firstLoad && this.active) this.#firstLoad = this.takeOver();
     return this.#firstLoad;
   }
 
@@ -364,6 +386,7 @@ class TestClient {
   async #invoke(call, caller, term) {
     if (this.#run.declared.whileActive) await this.#loadOnce();
     if (this.#run.realistic) await this.#run.runSessionCallbacks();
+    this.#run.timeline.hurry();
     return this.#run.invoke(call, (uri) => this.#run.ownCallees(uri), { _term: term, ...disclose('caller', caller) });
   }
 
@@ -378,12 +401,13 @@ class TestClient {
     const custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
     const run = this.#run;
     const payload = encodeArguments(run.serializer, args, options.kwargs);
-    if (run.declared.whileActive) await this.#loadOnce();
-    if (run.realistic) await run.runSessionCallbacks();
-    if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
-    const event = run.store(topic, { ...custom, ...disclose('publisher', options.publisher) }, payload);
-    await Promise.all([run.passToHandlers(event), ...run.readers.values()]);
-    return event.position;
+    return run.inTurn(run.declared.whileActive && this.#loadOnce(), async () => {
+      if (run.realistic) await run.runSessionCallbacks();
+      if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
+      const event = run.store(topic, { ...custom, ...disclose('publisher', options.publisher) }, payload);
+      await Promise.all([run.passToHandlers(event), ...run.readers.values()]);
+      return event.position;
+    });
   }
 
   /** @returns {api.RunningJobs} */

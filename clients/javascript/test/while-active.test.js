@@ -2,6 +2,7 @@
 const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { test } = require('node:test');
+const { setImmediate: settle } = require('node:timers/promises');
 const { Service } = require('..');
 const { TestClient } = require('../testing');
 
@@ -55,3 +56,23 @@ test('calls carry the term of startJobs, and finishSignal ends a job that has no
   await client.close();
   assert.deepEqual(steps, ['load 7', 'call 7', 'lost false', 'save 7', 'finally']);
 });
+
+for (const realistic of [false, true]) {
+  test(`a change of active and the save follow the events that were delivered before (realistic: ${realistic})`, async () => {
+    const { service, steps } = setUp();
+    service.subscribe('com.orders', async () => {
+      await settle();
+      steps.push(`event, active ${service.active}`);
+    });
+    const client = new TestClient(service, { realistic });
+    await client.takeOver();
+    const delivered = [client.deliver('com.orders')];
+    client.active = false;
+    delivered.push(client.deliver('com.orders'));
+    client.active = true;
+    delivered.push(client.deliver('com.orders'));
+    await Promise.all([client.handOver(), ...delivered]);
+    await client.close();
+    assert.deepEqual(steps, ['load 1', 'event, active true', 'event, active false', 'event, active true', 'save 1', 'finally']);
+  });
+}

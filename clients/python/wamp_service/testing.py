@@ -148,6 +148,10 @@ class TestClient:
 
     async def hand_over(self) -> None:
         """Makes the service a standby, and runs the save of `while_active`. It raises the error of the save."""
+        self.active = False
+        timeline = self._lifecycle.run.runtime.timeline
+        while timeline.delayed:
+            await wait_any(timeline.changed)
         await self._end_tenure(Tenure.save)
 
     async def lose_place(self) -> None:

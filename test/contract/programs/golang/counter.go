@@ -49,10 +49,10 @@ func addCounter(service *client.Service, file string) {
 		if active, _ := service.Active(); err != nil || (!active && !evenAsStandby) {
 			return
 		}
-		emit("counting", nil)
+		emit("counting", fields{})
 		time.Sleep(time.Duration(milliseconds) * time.Millisecond)
 		if _, err := service.Call(e.Context(), "com.counter.add", 0); err == nil {
-			emit("counted", nil)
+			emit("counted", fields{})
 		}
 	})
 }

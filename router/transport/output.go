@@ -9,6 +9,8 @@ type Output struct {
 	MaxMessage int
 	// CompressFrom is the smallest size at which messages are compressed, or 0 if compression is off.
 	CompressFrom int
+	// Compressed is the Form in which the connection sends a compressed Shared message, or 0 if it compresses each itself.
+	Compressed Form
 	// Closed is true if the connection accepts no further messages.
 	Closed bool
 	// Synchronous is true if the connection must get each message on the sender's goroutine. Its session then defers no

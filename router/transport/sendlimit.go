@@ -36,6 +36,7 @@ func (cn *conn) Output() Output {
 	}
 	if cn.packing != nil && cn.packing.deflate != nil {
 		out.CompressFrom = cn.packing.deflate.cfg.MinSize
+		out.Compressed = cn.packing.sharedForm()
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/events"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -22,8 +23,8 @@ func (c *bareConn) Send(m *wamp.Message) error {
 	return nil
 }
 
-func (c *bareConn) SendEncodedVia(_ *backlog.Via, b []byte) error {
-	c.buf = append(c.buf[:0], b...)
+func (c *bareConn) SendShared(_ *backlog.Via, m *transport.Shared) error {
+	c.buf = append(c.buf[:0], m.Encoded...)
 	return nil
 }
 

@@ -115,7 +115,7 @@ func (b *Broker) sendStored(ctx context.Context, s *subscription, e *events.Even
 	}
 	f.position = f.position.With(e.Origin, sequenceOf(e))
 	if sender, _ := e.Options.Uint(senderOption); !s.client.isSender(sender) {
-		b.sendToResumable(s, e, s.detailsWithPosition(e))
+		b.recordResumable(s, e.Topic, s.send(e, s.detailsWithPosition(e)))
 	}
 	return true
 }

@@ -170,6 +170,9 @@ var (
 	openKwargs      = []byte(`{"kwargs":`)
 	kwargsAfterArgs = []byte(`,"kwargs":`)
 	closeResult     = []byte("}")
+	argsMember      = []byte(`,"args":`)
+	noArgs          = []byte("[]")
+	noKwargs        = []byte("{}")
 	nullResult      = []byte(`{"args":[null]}`)
 )
 
@@ -191,7 +194,7 @@ func errorParts(uri string, p wamp.Payload) [][]byte {
 	d := wamp.StartDict(wamp.JSON, nil)
 	d.Str("error", uri)
 	head := bytes.TrimSuffix(d.Dict().Raw, []byte("}"))
-	return [][]byte{head, []byte(`,"args":`), orElse(p.Args, "[]"), []byte(`,"kwargs":`), orElse(p.Kwargs, "{}"), []byte("}")}
+	return [][]byte{head, argsMember, orElse(p.Args, noArgs), kwargsAfterArgs, orElse(p.Kwargs, noKwargs), closeResult}
 }
 
 // empty reports whether a list or object in JSON is absent or has no elements.
@@ -199,9 +202,9 @@ func empty(raw []byte) bool {
 	return len(raw) < 2 || len(bytes.TrimSpace(raw[1:len(raw)-1])) == 0
 }
 
-func orElse(raw []byte, otherwise string) []byte {
+func orElse(raw, otherwise []byte) []byte {
 	if raw == nil {
-		return []byte(otherwise)
+		return otherwise
 	}
 	return raw
 }

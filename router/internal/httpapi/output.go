@@ -9,12 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/budget"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
 const (
 	// writeChunk is the size of the largest write of a response. Writing in chunks shows whether a client is still reading.
 	writeChunk = 64 << 10
+	// responseBufferSize is how many bytes net/http is sure to send with one system call.
+	responseBufferSize = 4000
 	// stallTime is how long the write of one chunk may block before the client is considered stalled.
 	stallTime = 250 * time.Millisecond
 	// interruptGrace is the time that an interrupted write gets to finish, so that the stream of a client that still reads
@@ -46,6 +49,12 @@ func (o *output) write(ctx context.Context, text []byte) bool {
 	}
 	o.partial = false
 	return true
+}
+
+// writeAtOnce writes and flushes blocks of size bytes in total, and reports whether all was written.
+func (o *output) writeAtOnce(ctx context.Context, blocks []*budget.Buffer, size int) bool {
+	o.r.ExtendAnswer(o.w, size)
+	return o.trackWrite(ctx, func() error { return o.r.WriteAtOnce(o.w, blocks) })
 }
 
 // breakConnection fails all further writes, so that the response lacks its end and the client sees an error.

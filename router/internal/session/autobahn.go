@@ -49,19 +49,6 @@ func checkForAutobahn(m *wamp.Message) error {
 	return nil
 }
 
-// checkEncodedForAutobahn returns an error if Autobahn|Python would end its session on receiving the encoded message. It
-// decodes the message only if that may use payload transparency (enc_algo).
-func checkEncodedForAutobahn(f wamp.Format, message []byte) error {
-	var m wamp.Message
-	if bytes.Contains(message, []byte("_algo")) && wamp.Decode(f, message, &m) == nil {
-		return checkForAutobahn(&m)
-	}
-	if f == wamp.JSON && hasBadBase64(message) {
-		return errBadBase64
-	}
-	return nil
-}
-
 // isReadableTransparent reports whether Autobahn|Python accepts a message with payload transparency.
 func isReadableTransparent(payload wamp.Value, details wamp.Dict) bool {
 	for key, value := range details.All() {

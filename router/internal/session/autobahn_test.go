@@ -57,10 +57,8 @@ func TestAutobahnCheckRefusesOnlyUnreadableMessages(t *testing.T) {
 				t.Fatalf("decoding %s in %v: %v", text, f, err)
 			}
 			want := readable || f != wamp.JSON && !strings.Contains(text, "enc_algo")
-			for _, err := range []error{checkForAutobahn(&m), checkEncodedForAutobahn(f, encoded)} {
-				if (err == nil) != want {
-					t.Errorf("%s in %v: %v, want readable: %v", text, f, err, want)
-				}
+			if err := checkForAutobahn(&m); (err == nil) != want {
+				t.Errorf("%s in %v: %v, want readable: %v", text, f, err, want)
 			}
 		}
 	}

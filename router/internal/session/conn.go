@@ -27,7 +27,7 @@ type Conn interface {
 
 	Send(m *wamp.Message) error
 	SendVia(via *backlog.Via, m *wamp.Message) error
-	SendEncodedVia(via *backlog.Via, message []byte) error
+	SendShared(via *backlog.Via, message *transport.Shared) error
 	// SendLimit returns 0 if only the router's memory limits the size of a message.
 	SendLimit() int
 	Output() transport.Output
@@ -50,24 +50,24 @@ type Conn interface {
 // no events. The connections of NewRequest embed it.
 type ConnDefaults struct{}
 
-func (ConnDefaults) ReadMessage() ([]byte, error)              { return nil, io.EOF }
-func (ConnDefaults) ReadOrSuspend(func()) ([]byte, error)      { return nil, io.EOF }
-func (ConnDefaults) ReceiveLimit() int                         { return 0 }
-func (ConnDefaults) SetRatePolicy(transport.RatePolicy)        {}
-func (ConnDefaults) Wake()                                     {}
-func (ConnDefaults) Left()                                     {}
-func (ConnDefaults) Joined()                                   {}
-func (ConnDefaults) SendEncodedVia(*backlog.Via, []byte) error { return nil }
-func (ConnDefaults) SendLimit() int                            { return 0 }
-func (ConnDefaults) Output() transport.Output                  { return transport.UnbufferedOutput() }
-func (ConnDefaults) Full() bool                                { return false }
-func (ConnDefaults) WaitRoom(context.Context) error            { return nil }
-func (ConnDefaults) FarBehind() bool                           { return false }
-func (ConnDefaults) SpareBuffer() int64                        { return 0 }
-func (ConnDefaults) AllowPauses()                              {}
-func (ConnDefaults) Liveness() liveness.Conn                   { return nil }
-func (ConnDefaults) LacksHeartbeats() bool                     { return false }
-func (ConnDefaults) PeerClosed() bool                          { return false }
-func (ConnDefaults) Close()                                    {}
-func (ConnDefaults) CloseWith(transport.CloseCode, string)     {}
-func (ConnDefaults) OnEnd(func(why error) *wamp.Message)       {}
+func (ConnDefaults) ReadMessage() ([]byte, error)                     { return nil, io.EOF }
+func (ConnDefaults) ReadOrSuspend(func()) ([]byte, error)             { return nil, io.EOF }
+func (ConnDefaults) ReceiveLimit() int                                { return 0 }
+func (ConnDefaults) SetRatePolicy(transport.RatePolicy)               {}
+func (ConnDefaults) Wake()                                            {}
+func (ConnDefaults) Left()                                            {}
+func (ConnDefaults) Joined()                                          {}
+func (ConnDefaults) SendShared(*backlog.Via, *transport.Shared) error { return nil }
+func (ConnDefaults) SendLimit() int                                   { return 0 }
+func (ConnDefaults) Output() transport.Output                         { return transport.UnbufferedOutput() }
+func (ConnDefaults) Full() bool                                       { return false }
+func (ConnDefaults) WaitRoom(context.Context) error                   { return nil }
+func (ConnDefaults) FarBehind() bool                                  { return false }
+func (ConnDefaults) SpareBuffer() int64                               { return 0 }
+func (ConnDefaults) AllowPauses()                                     {}
+func (ConnDefaults) Liveness() liveness.Conn                          { return nil }
+func (ConnDefaults) LacksHeartbeats() bool                            { return false }
+func (ConnDefaults) PeerClosed() bool                                 { return false }
+func (ConnDefaults) Close()                                           {}
+func (ConnDefaults) CloseWith(transport.CloseCode, string)            {}
+func (ConnDefaults) OnEnd(func(why error) *wamp.Message)              {}

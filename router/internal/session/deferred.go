@@ -1,7 +1,6 @@
 package session
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"time"
@@ -126,28 +125,26 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 	return s.queueMessage(via, copyForQueue(Deferred{Message: *m}))
 }
 
-// sendEncodedSlowPath is the slow path for sending an encoded message. The caller must have entered the sendGate, which this
-// function leaves.
-func (s *Session) sendEncodedSlowPath(via *backlog.Via, message []byte, check *ReadabilityCheck) error {
-	defer s.awaitQueueLimit(via, len(message)) // may block, so it must run after gate.leave
+// sendSharedSlowPath is the slow path of SendSharedEvent. The caller must have entered the sendGate, which this function
+// leaves.
+func (s *Session) sendSharedSlowPath(via *backlog.Via, event *SharedEvent) error {
+	size := len(event.Encoded)
+	defer s.awaitQueueLimit(via, size) // may block, so it must run after gate.leave
 	defer s.gate.leave()
 	if s.plainAutobahn.Load() {
-		if !check.Done {
-			check.Err = checkEncodedForAutobahn(s.format, message)
-			check.Done = true
-		}
-		if check.Err != nil {
-			return check.Err
+		if err := event.checkForAutobahn(); err != nil {
+			return err
 		}
 	}
-	if !s.mustQueue(via, wamp.Event, len(message)) {
-		return s.conn.SendEncodedVia(via, message)
+	onlyCopies := s.compressed && !s.queue.Load().isRunning() && event.Has(s.Output().Compressed)
+	if onlyCopies || !s.mustQueue(via, wamp.Event, size) {
+		return s.conn.SendShared(via, &event.Shared)
 	}
 	limit := s.Output().MaxMessage
-	if limit > 0 && len(message) > limit {
+	if limit > 0 && size > limit {
 		return transport.ErrTooLarge
 	}
-	e := &queuedMessage{encoded: bytes.Clone(message), size: len(message)}
+	e := &queuedMessage{event: event.Clone(), size: size}
 	e.Type = wamp.Event
 	return s.queueMessage(via, e)
 }

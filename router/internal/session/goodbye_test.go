@@ -18,7 +18,9 @@ func TestNoEventFollowsGoodbye(t *testing.T) {
 		defer conn.Hangup()
 		s, event := f.session, &wamp.Message{Type: wamp.Event, ID: 1, Publication: 1}
 		publish := func() {
-			_, _, _ = s.Send(event), s.SendVia(nil, event), s.SendEncodedVia(nil, wamp.Append(nil, wamp.JSON, event))
+			var shared session.SharedEvent
+			shared.Set(wamp.JSON, event)
+			_, _, _ = s.Send(event), s.SendVia(nil, event), s.SendSharedEvent(nil, &shared)
 		}
 		publish()
 		s.Goodbye(wamp.CloseSystemShutdown)

@@ -57,8 +57,8 @@ type sendQueue struct {
 // queuedMessage is an entry of a sendQueue.
 type queuedMessage struct {
 	Deferred
-	encoded []byte // sent instead of Message if it is not nil
-	action  func() // called instead of sending if it is not nil
+	event  *transport.Shared // sent instead of Message if it is not nil
+	action func()            // called instead of sending if it is not nil
 
 	size           int
 	converts       bool
@@ -220,8 +220,8 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 		}
 		defer budget.AcquireEncoder(s.Realm, e.size, e.fromRouterLink).Release()
 	}
-	if e.encoded != nil {
-		return s.conn.SendEncodedVia(via, e.encoded)
+	if e.event != nil {
+		return s.conn.SendShared(via, e.event)
 	}
 	if e.Shared != nil {
 		e.Payload, err = e.Shared.Convert()

@@ -170,12 +170,13 @@ func (c *simConn) ReadOrSuspend(resume func()) ([]byte, error) {
 	return m.bytes, nil
 }
 
-func (c *simConn) SendEncodedVia(_ *backlog.Via, message []byte) error {
+func (c *simConn) SendShared(_ *backlog.Via, m *transport.Shared) error { return c.Send(&m.Message) }
+
+func (c *simConn) Send(m *wamp.Message) error {
+	message := encodeMessage(m)
 	c.post(func() { c.deliver(message) })
 	return nil
 }
-
-func (c *simConn) Send(m *wamp.Message) error { return c.SendEncodedVia(nil, encodeMessage(m)) }
 
 func (c *simConn) SendVia(_ *backlog.Via, m *wamp.Message) error { return c.Send(m) }
 

@@ -132,10 +132,10 @@ func (c *Conn) Send(m *wamp.Message) error {
 	return c.keep(kept)
 }
 
-// SendEncodedVia implements session.Conn: it does not wait for a flush.
-func (c *Conn) SendEncodedVia(_ *backlog.Via, message []byte) error {
+// SendShared implements session.Conn: it does not wait for a flush.
+func (c *Conn) SendShared(_ *backlog.Via, message *transport.Shared) error {
 	kept := &Message{}
-	if err := wamp.Decode(c.format, bytes.Clone(message), &kept.Message); err != nil {
+	if err := wamp.Decode(c.format, bytes.Clone(message.Encoded), &kept.Message); err != nil {
 		return err
 	}
 	return c.keep(kept)

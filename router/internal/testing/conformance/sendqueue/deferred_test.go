@@ -40,7 +40,9 @@ type clientKind struct {
 var (
 	converting  = clientKind{format: wamp.JSON, scheme: "ws"}
 	compressing = clientKind{format: wamp.MessagePack, scheme: "ws", config: transport.Config{Compression: &transport.Compression{}}}
-	limited     = clientKind{format: wamp.JSON, scheme: "tcp", config: transport.Config{MaxMessage: 64 << 10}}
+	// takingOver compresses with context takeover, so that it shares no compressed event with other clients.
+	takingOver = clientKind{format: wamp.MessagePack, scheme: "ws", config: transport.Config{Compression: &transport.Compression{ContextTakeover: true}}}
+	limited    = clientKind{format: wamp.JSON, scheme: "tcp", config: transport.Config{MaxMessage: 64 << 10}}
 )
 
 // linkFixture is a cluster of two routers, with a sender at the first and a receiver at the second.
@@ -59,7 +61,7 @@ func withLinkFixture(t *testing.T, kind clientKind, test func(t *testing.T, l *l
 		Replicas:  2,
 		Documents: routertest.OpenRealm + "  http: {}\n  eventHistory:\n    - {uri: stored}\n",
 		Configure: func(_ int, c *v1alpha1.RouterConfiguration) {
-			c.WebSocket.Compression = &v1alpha1.CompressionOptions{}
+			c.WebSocket.Compression = &v1alpha1.CompressionOptions{ContextTakeover: true, Level: 1}
 			c.Limits.MessageSize = new(resource.MustParse("1Mi"))
 			c.Limits.OutboundSoft = new(resource.MustParse("256Ki"))
 			c.Limits.OutboundHard = new(resource.MustParse("4Mi"))
@@ -313,9 +315,9 @@ func TestSmallCallDoesNotWaitForTheConversionOfOtherCalls(t *testing.T) {
 func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 	const subscribers, most = 40, 8
 	for topic, options := range map[string]map[string]any{"news": nil, "stored": {"_position": ""}} {
-		withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
+		withLinkFixture(t, takingOver, func(t *testing.T, l *linkFixture) {
 			for range subscribers {
-				l.subscribe(l.join(compressing), topic, options)
+				l.subscribe(l.join(takingOver), topic, options)
 			}
 			release := holdEncoders(t)
 			must.Succeed(l.t, l.sender.Tell(topic, "a", beyondBound[:600]))
@@ -325,6 +327,31 @@ func TestLinkReaderCompressesAnEventForFewSubscribers(t *testing.T) {
 			if later := len(l.take()); byReader > most || byReader+later != subscribers {
 				t.Errorf("%s: the reader compressed %d events, and sessions %d, want at most %d by the reader and %d in total",
 					topic, byReader, later, most, subscribers)
+			}
+		})
+	}
+}
+
+// The reader's allowance for compression suffices for any number of subscribers, since they share the compressed event.
+func TestEventIsCompressedOnceForAllSubscribers(t *testing.T) {
+	const subscribers = 10
+	for topic, options := range map[string]map[string]any{"news": nil, "stored": {"_position": ""}} {
+		withLinkFixture(t, compressing, func(t *testing.T, l *linkFixture) {
+			for range subscribers {
+				l.subscribe(l.join(compressing), topic, options)
+			}
+			release := holdEncoders(t)
+			must.Succeed(l.t, l.sender.Tell(topic, "a", beyondBound[:600]))
+			l.expect(slices.Repeat([]string{"a"}, subscribers)...)
+
+			// These events wait in the subscribers' queues while the sender reuses its buffers.
+			must.Succeed(l.t, l.sender.Tell(topic, "b", beyondBound))
+			must.Succeed(l.t, l.sender.Tell(topic, "c", beyondBound))
+			l.expect()
+			release()
+			want := slices.Sorted(slices.Values(slices.Repeat([]string{"b", "c"}, subscribers)))
+			if got := slices.Sorted(slices.Values(l.take())); !slices.Equal(got, want) {
+				t.Errorf("%s: received %q, want %q", topic, got, want)
 			}
 		})
 	}

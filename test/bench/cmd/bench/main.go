@@ -84,7 +84,7 @@ func runBenchmark(args []string, out io.Writer) error {
 	f.IntVar(&cfg.Idle, "idle", 10000, "idle WebSocket sessions in the work idle")
 	f.IntVar(&cfg.Devices, "devices", 10000, "devices in the work fleet")
 	f.DurationVar(&cfg.LinkTimeout, "link-timeout", v1alpha1.DefaultLinkTimeout, "linkTimeout of wamp-router")
-	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|steady|idle|fleet|million|join|clients|overload|neighbors'")
+	only := f.String("only", "", "regular expression: works to do, for example '8x16 16 B|steady|idle|rest|fleet|million|join|clients|overload|neighbors'")
 	entries := f.String("entries", "", "regular expression: who takes part, for example 'wamp-router|nats'")
 	if err := f.Parse(args); err != nil {
 		return err

@@ -73,6 +73,7 @@ func printAims(out io.Writer, results Results) {
 	if r := results.Idle[idleConfigs[0]]; r != nil {
 		aim(r.Busy < idleBusy, "CPU with %d idle sessions: %.2f %% of one processor, near zero (below %.0f)", r.Sessions, 100*r.Busy, 100*idleBusy)
 	}
+	results.Rest.aims(aim)
 	results.Fleet.aims(aim)
 	clientAims(results.Clients, aim)
 	if len(results.Works) == 0 {

@@ -38,11 +38,12 @@ type Config struct {
 	busyLoad string // the background load while the neighbors workload runs, or ""
 }
 
-// Results are the reports of all rounds; Idle, Fleet and Clients are nil when they were not
+// Results are the reports of all rounds; Idle, Rest, Fleet and Clients are nil when they were not
 // asked for.
 type Results struct {
 	Works   map[Work]map[Entry][]*load.Report
 	Idle    map[idleConfig]*load.IdleReport
+	Rest    restResults
 	Fleet   fleetResults
 	Clients map[Work]map[string][]*load.Report // reports by workload and client library
 }
@@ -76,6 +77,12 @@ func Run(ctx context.Context, cfg Config) error {
 		var err error
 		if results.Idle, err = cfg.idle(ctx); err != nil {
 			return fmt.Errorf("idle: %w", err)
+		}
+	}
+	if cfg.Only.MatchString("rest") {
+		var err error
+		if results.Rest, err = cfg.rest(ctx); err != nil {
+			return fmt.Errorf("rest: %w", err)
 		}
 	}
 	if cfg.Only.MatchString("fleet") {

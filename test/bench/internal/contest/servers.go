@@ -29,6 +29,9 @@ const (
 	NATS        = "nats-server"
 	Queue       = "JetStream" // nats-server with a work queue in memory
 	Relay       = "bare relay"
+
+	// WithJetStream is nats-server with JetStream enabled and no streams.
+	WithJetStream = "nats-server with JetStream"
 )
 
 // serverSet holds the processes of one server or cluster under test.
@@ -39,6 +42,7 @@ type serverSet struct {
 	work        Work
 	busyLoad    string // see Config.busyLoad
 	unencrypted bool   // the routers have no cluster key
+	jetStream   bool   // the nats-servers have JetStream enabled
 	linkTimeout time.Duration
 	// address holds each replica's address, by protocol.
 	address map[wire.Protocol][]string
@@ -64,12 +68,14 @@ type starter func(ctx context.Context, bin, dir string, replicas int, s *serverS
 
 var starters = map[string]starter{
 	Ours: startOurs, Baseline: startOurs, Unencrypted: startOurs, NoLoop: startNoLoop, Nexus: startNexus, NATS: startNATS, Queue: startJetStream, Relay: startRelay,
+	WithJetStream: startNATS,
 }
 
 func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*serverSet, error) {
 	s := &serverSet{policy: cfg.Policy, work: cfg.current, unencrypted: name == Unencrypted, address: map[wire.Protocol][]string{}}
 	s.linkTimeout = cfg.LinkTimeout
 	s.busyLoad = cfg.busyLoad
+	s.jetStream = name == WithJetStream || cfg.busyLoad == load.Replays
 	if name == Baseline {
 		cfg.Bin = cfg.Baseline
 	}
@@ -135,6 +141,8 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 	documents := realmDocument(s.policy, s.work)
 	if s.busyLoad != "" {
 		documents = neighborRealms(s.busyLoad)
+	}
+	if s.busyLoad != "" || s.work.Only.Protocol == wire.DeflatedWeb {
 		more += "webSocket: {compression: {}}\n"
 	}
 	if err := os.WriteFile(realm, []byte(documents), 0o600); err != nil {
@@ -184,7 +192,7 @@ drainTimeout: 1s
 			return err
 		}
 		s.admin = append(s.admin, admin)
-		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web, wire.SecureWeb, wire.DeflatedWeb} {
+		for _, p := range []wire.Protocol{wire.Raw, wire.RawJSON, wire.Converted, wire.Web, wire.SecureWeb, wire.DeflatedWeb, wire.EventStream} {
 			s.address[p] = append(s.address[p], client)
 		}
 	}
@@ -245,20 +253,19 @@ func startNATS(ctx context.Context, bin, dir string, replicas int, s *serverSet)
 		if replicas > 1 {
 			config += fmt.Sprintf("cluster {name: bench, listen: %q, routes: [%q], %s}\n", loopback(port[1]), "nats://"+loopback(ports[1]), tls)
 		}
-		if s.work.secure() {
+		protocol := natsProtocol(s.work.Only.Protocol)
+		if s.busyLoad == load.CompressedEvents {
+			protocol = wire.DeflatedNATS
+		}
+		webOptions := map[wire.Protocol]string{wire.SecureNATS: tls, wire.WebNATS: "no_tls: true", wire.DeflatedNATS: "no_tls: true, compression: true"}
+		if options := webOptions[protocol]; options != "" {
 			web := loopback(port[2])
 			listens = append(listens, web)
-			s.address[wire.SecureNATS] = append(s.address[wire.SecureNATS], web)
-			config += fmt.Sprintf("websocket {listen: %q, %s}\n", web, tls)
+			s.address[protocol] = append(s.address[protocol], web)
+			config += fmt.Sprintf("websocket {listen: %q, %s}\n", web, options)
 		}
 		name := fmt.Sprintf("nats-%d-of-%d", i, replicas)
-		switch s.busyLoad {
-		case load.CompressedEvents:
-			web := loopback(port[2])
-			listens = append(listens, web)
-			s.address[wire.DeflatedNATS] = append(s.address[wire.DeflatedNATS], web)
-			config += fmt.Sprintf("websocket {listen: %q, no_tls: true, compression: true}\n", web)
-		case load.Replays:
+		if s.jetStream {
 			config += fmt.Sprintf("server_name: %q\njetstream {store_dir: %q}\n", name, filepath.Join(dir, name))
 			if i > 0 {
 				config += fmt.Sprintf("server_tags: [%q]\n", load.ReceiversTag)

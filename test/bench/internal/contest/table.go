@@ -61,16 +61,26 @@ func ratio(a, b []*load.Report, f figure) (float64, bool) {
 
 // comparableEntry returns the entry to compare e with: the given server, with the same number of replicas.
 func comparableEntry(e Entry, server string) Entry {
-	if server == NATS && (e.Protocol == wire.SecureWeb || e.Protocol == wire.SecureNATS) {
-		return Entry{NATS, wire.SecureNATS, e.Replicas}
-	}
 	if server == NATS {
-		return Entry{NATS, wire.NATS, e.Replicas}
+		return Entry{NATS, natsProtocol(e.Protocol), e.Replicas}
 	}
 	if server == Baseline || server == Unencrypted {
 		return Entry{server, e.Protocol, e.Replicas}
 	}
 	return Entry{server, e.Protocol, 1}
+}
+
+// natsProtocol returns the protocol with which nats-server is compared to p.
+func natsProtocol(p wire.Protocol) wire.Protocol {
+	switch p {
+	case wire.SecureWeb, wire.SecureNATS:
+		return wire.SecureNATS
+	case wire.DeflatedWeb, wire.DeflatedNATS:
+		return wire.DeflatedNATS
+	case wire.EventStream, wire.WebNATS:
+		return wire.WebNATS
+	}
+	return wire.NATS
 }
 
 func printTable(out io.Writer, w Work, reports map[Entry][]*load.Report) {

@@ -25,13 +25,9 @@ type Work struct {
 func (w Work) String() string {
 	if w.Events {
 		name := fmt.Sprintf("events of %v to %d", w.Payload, w.Callees)
-		if w.Only.Protocol == wire.Converted {
-			name += ", converted"
-		}
-		if w.secure() {
-			name += ", wss"
-		}
-		return name
+		return name + map[wire.Protocol]string{
+			wire.Converted: ", converted", wire.SecureWeb: ", wss", wire.EventStream: ", server-sent", wire.DeflatedWeb: ", compressed",
+		}[w.Only.Protocol]
 	}
 	name := fmt.Sprintf("%dx%d %v", w.Callers, w.InFlight, w.Payload)
 	if w.Rate > 0 {
@@ -147,6 +143,9 @@ var Works = []struct {
 	{chineseEvents, 1.2, true},
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},
 	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
+	{events(16, 100, 1, wire.EventStream), 1.5, true},
+	{events(16, 20, 45, wire.EventStream), 1.5, true},
+	{events(8, 50, 45, wire.DeflatedWeb), 0.3, true},
 	{events(64, 1, 45, wire.Converted), 0, false},
 	{events(64, 1, 45, wire.SecureWeb), 0, false},
 }

@@ -48,6 +48,7 @@ type Report struct {
 	P999          time.Duration
 	ServerCPU     time.Duration
 	ServerWrites  uint64 // number of write system calls
+	ServerWakeUps uint64 // counted only for servers without clients
 	GeneratorCPU  time.Duration
 	GeneratorBusy float64 // the generator's CPU use, as a fraction of one processor
 	// ActiveCallees is the number of callees that got a call.

@@ -4,6 +4,7 @@ package process
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -34,16 +35,24 @@ func clock(id int32) time.Duration {
 }
 
 // Writes is how many times processes wrote to a socket or a file (syscw in proc(5)).
-func Writes(pids ...int) (sum uint64) {
+func Writes(pids ...int) uint64 { return sumCounters("/proc/%d/io", "syscw:", pids) }
+
+// WakeUps returns how many times the threads of processes have slept (voluntary_ctxt_switches in proc(5)).
+func WakeUps(pids ...int) uint64 {
+	return sumCounters("/proc/%d/task/*/status", "voluntary_ctxt_switches:", pids)
+}
+
+// sumCounters adds up the numbers that follow key in the files that match pattern for each process.
+func sumCounters(pattern, key string, pids []int) (sum uint64) {
 	for _, pid := range pids {
-		content, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
-		if err != nil {
-			continue
-		}
-		for line := range strings.Lines(string(content)) {
-			if text, ok := strings.CutPrefix(line, "syscw:"); ok {
-				n, _ := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
-				sum += n
+		files, _ := filepath.Glob(fmt.Sprintf(pattern, pid))
+		for _, file := range files {
+			content, _ := os.ReadFile(file) // a thread that has ended counts as 0
+			for line := range strings.Lines(string(content)) {
+				if text, ok := strings.CutPrefix(line, key); ok {
+					n, _ := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
+					sum += n
+				}
 			}
 		}
 	}

@@ -14,10 +14,10 @@ import (
 // Conn is a client's connection during its synchronous setup.
 type Conn struct {
 	Codec
-	nc       *net.TCPConn
-	stream   io.ReadWriter // nc itself, or the TLS and WebSocket layers on top of it
-	belowTLS *detachable   // nil without TLS
-	early    []byte        // bytes that were read but not yet parsed
+	nc     *net.TCPConn
+	stream io.ReadWriter // bottom itself, or the layers of TLS, WebSocket and HTTP on top of it
+	bottom *detachable
+	early  []byte // bytes that were read but not yet parsed
 }
 
 const patience = 10 * time.Second
@@ -28,14 +28,14 @@ func Dial(address string, p Protocol, c Codec) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn := &Conn{Codec: c, nc: nc.(*net.TCPConn), stream: nc}
+	bottom := &detachable{Conn: nc}
+	conn := &Conn{Codec: c, nc: nc.(*net.TCPConn), stream: bottom, bottom: bottom}
 	if p == SecureWeb || p == SecureNATS {
-		conn.belowTLS = &detachable{Conn: nc}
 		// The certificate is not verified, because the benchmark itself has started the server on loopback.
-		conn.stream = tls.Client(conn.belowTLS, &tls.Config{InsecureSkipVerify: true})
+		conn.stream = tls.Client(bottom, &tls.Config{InsecureSkipVerify: true})
 	}
 	_ = nc.SetDeadline(time.Now().Add(patience))
-	if err = conn.greet(address, p); err == nil {
+	if err = conn.greet(address, p); err == nil && p != EventStream { // an event stream needs no session
 		err = conn.Ask(c.Join(nil))
 	}
 	if err != nil {
@@ -60,7 +60,9 @@ func (c *Conn) greet(address string, p Protocol) error {
 		if answer[0] != 0x7f || answer[1]&0x0f != serializer {
 			return fmt.Errorf("RawSocket handshake answered with %x", answer)
 		}
-	case Web, SecureWeb, SecureNATS, DeflatedWeb, DeflatedNATS:
+	case EventStream:
+		c.stream = newResponseStream(c.stream)
+	case Web, WebNATS, SecureWeb, SecureNATS, DeflatedWeb, DeflatedNATS:
 		offer := ""
 		if p == DeflatedWeb || p == DeflatedNATS {
 			offer = "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; client_no_context_takeover\r\n"
@@ -82,19 +84,19 @@ func (c *Conn) greet(address string, p Protocol) error {
 			return fmt.Errorf("WebSocket handshake answered with %q", answer)
 		}
 	}
-	if p == SecureNATS || p == DeflatedNATS {
-		c.stream = &frameStream{conn: c.stream, framing: newWebSocket(0)}
+	if p == WebNATS || p == SecureNATS || p == DeflatedNATS {
+		c.stream = newFrameStream(c.stream)
 	}
 	return nil
 }
 
 // Tunnel returns the layers that a detached connection needs, or nil if there are none.
 func (c *Conn) Tunnel() *Tunnel {
-	if c.belowTLS == nil {
+	if c.stream == io.ReadWriter(c.bottom) {
 		return nil
 	}
-	c.belowTLS.detached = true
-	return &Tunnel{top: c.stream, bottom: c.belowTLS}
+	c.bottom.detached = true
+	return &Tunnel{top: c.stream, bottom: c.bottom}
 }
 
 // Ask sends a request and waits for its confirmation. Any other answer is an error.

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Tunnel holds the layers between a connection's messages and its socket: TLS, and for NATS also WebSocket. After Conn.Detach it only
-// converts bytes, which the event loop reads and writes.
+// Tunnel holds the layers between a connection's messages and its socket: TLS, WebSocket for NATS, or HTTP. After Conn.Detach it
+// only converts bytes, which the event loop reads and writes.
 type Tunnel struct {
 	top    io.ReadWriter
 	bottom *detachable
@@ -40,7 +40,7 @@ func (t *Tunnel) Seal(dst, messages []byte) ([]byte, error) {
 	return t.bottom.out, err
 }
 
-// detachable is the connection below TLS. Once detached, it reads from in and writes to out.
+// detachable is the connection below the layers of a Tunnel. Once detached, it reads from in and writes to out.
 type detachable struct {
 	net.Conn
 	detached bool
@@ -67,19 +67,18 @@ func (d *detachable) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// frameStream carries a stream of bytes in binary WebSocket frames, as the clients of NATS do: one frame for each write.
-type frameStream struct {
-	conn    io.ReadWriter
-	framing framing
-	in      bytes.Buffer // frames that have arrived
-	body    []byte       // the unread part of the last frame; aliases in
-	out     []byte
-	chunk   [16 << 10]byte
+// unframer reads the bodies of a connection's frames as one stream of bytes.
+type unframer struct {
+	conn  io.Reader
+	parse func(b []byte) (kind Kind, body []byte, used int, err error) // see framing.parse
+	in    bytes.Buffer                                                 // frames that have arrived
+	body  []byte                                                       // the unread part of the last frame; aliases in
+	chunk [16 << 10]byte
 }
 
-func (s *frameStream) Read(b []byte) (int, error) {
+func (s *unframer) Read(b []byte) (int, error) {
 	for len(s.body) == 0 {
-		_, body, used, err := s.framing.parse(s.in.Bytes())
+		_, body, used, err := s.parse(s.in.Bytes())
 		if err != nil {
 			return 0, err
 		}
@@ -97,6 +96,20 @@ func (s *frameStream) Read(b []byte) (int, error) {
 	n := copy(b, s.body)
 	s.body = s.body[n:]
 	return n, nil
+}
+
+// frameStream carries a stream of bytes in binary WebSocket frames, as the clients of NATS do: one frame for each write.
+type frameStream struct {
+	*unframer
+	conn    io.Writer
+	framing framing
+	out     []byte
+}
+
+func newFrameStream(conn io.ReadWriter) *frameStream {
+	s := &frameStream{conn: conn, framing: newWebSocket(0)}
+	s.unframer = &unframer{conn: conn, parse: s.framing.parse}
+	return s
 }
 
 func (s *frameStream) Write(b []byte) (int, error) {

@@ -28,6 +28,10 @@ const (
 	DeflatedWeb  Protocol = "websocket/json, compressed"
 	DeflatedNATS Protocol = "nats over websocket, compressed"
 
+	// EventStream is Web for publishers and server-sent events for subscribers. WebNATS is NATS over WebSocket.
+	EventStream Protocol = "server-sent events"
+	WebNATS     Protocol = "nats over websocket"
+
 	RawJSON Protocol = "rawsocket/json"
 	// Converted is RawJSON for publishers and Raw for subscribers.
 	Converted Protocol = "rawsocket/json to msgpack"
@@ -35,8 +39,11 @@ const (
 
 // Sides returns the protocols of callers or publishers, and of callees or subscribers.
 func (p Protocol) Sides() (senders, receivers Protocol) {
-	if p == Converted {
+	switch p {
+	case Converted:
 		return RawJSON, Raw
+	case EventStream:
+		return Web, p
 	}
 	return p, p
 }
@@ -101,7 +108,9 @@ func NewCodec(p Protocol, n int, payload Payload, policy string) (Codec, error) 
 		return newWAMP(framing{}, jsonText{}, payload.arguments(wamp.JSON), policy), nil
 	case Web, SecureWeb, DeflatedWeb:
 		return newWAMP(newWebSocket(n), jsonText{}, payload.arguments(wamp.JSON), policy), nil
-	case NATS, SecureNATS, DeflatedNATS:
+	case EventStream:
+		return newEventStream(payload.arguments(wamp.JSON)), nil
+	case NATS, WebNATS, SecureNATS, DeflatedNATS:
 		return newNATS(n, payload.text()), nil
 	case JetStream:
 		return jetStreamCodec{newNATS(n, payload.text())}, nil

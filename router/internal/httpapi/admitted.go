@@ -3,12 +3,15 @@ package httpapi
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/internal/broker"
 	"github.com/wamp-operator/wamp-operator/router/internal/dealer"
 	"github.com/wamp-operator/wamp-operator/router/internal/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // errRevoked is the cause with which a request is canceled when its sender loses access to the realm.
@@ -22,15 +25,61 @@ type activeRequests struct {
 	requests sync.Map
 	// secrets ends the long-lived requests whose secret was replaced.
 	secrets auth.SecretWatch
+
+	// bySession and byAuthID index the long-lived requests, so that a log-out does not visit those of other clients.
+	mu        sync.Mutex
+	bySession map[wamp.ID]*request
+	byAuthID  map[string]map[*request]struct{}
 }
 
-func (a *activeRequests) add(q *request) { a.requests.Store(q, nil) }
+func (a *activeRequests) add(q *request) {
+	a.requests.Store(q, nil)
+	if !q.longLived {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.bySession == nil {
+		a.bySession = map[wamp.ID]*request{}
+		a.byAuthID = map[string]map[*request]struct{}{}
+	}
+	a.bySession[q.session.ID] = q
+	authID := q.session.Identity.AuthID
+	if a.byAuthID[authID] == nil {
+		a.byAuthID[authID] = map[*request]struct{}{}
+	}
+	a.byAuthID[authID][q] = struct{}{}
+}
 
 func (a *activeRequests) remove(q *request) {
 	a.requests.Delete(q)
-	if q.longLived {
-		a.secrets.Forget(&q.session.Identity)
+	if !q.longLived {
+		return
 	}
+	a.secrets.Forget(&q.session.Identity)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.bySession, q.session.ID)
+	authID := q.session.Identity.AuthID
+	delete(a.byAuthID[authID], q)
+	if len(a.byAuthID[authID]) == 0 {
+		delete(a.byAuthID, authID)
+	}
+}
+
+// candidates returns long-lived requests, among which are all that v selects.
+func (a *activeRequests) candidates(v broker.Eviction) []*request {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch {
+	case v.Session != 0 && a.bySession[v.Session] == nil:
+		return nil
+	case v.Session != 0:
+		return []*request{a.bySession[v.Session]}
+	case v.AuthID != "":
+		return slices.Collect(maps.Keys(a.byAuthID[v.AuthID]))
+	}
+	return slices.Collect(maps.Values(a.bySession))
 }
 
 func (a *activeRequests) all() (requests []*request) {
@@ -73,8 +122,8 @@ func (req *request) endForReplacedSecret(ctx context.Context) {
 
 // Evict ends the open streams and CloudEvents batches of the clients that match the filter v.
 func (r *Realm) Evict(v broker.Eviction) {
-	for _, q := range r.admitted.all() {
-		if q.longLived && v.Selects(q.session) && !v.Precedes(q.began) {
+	for _, q := range r.admitted.candidates(v) {
+		if v.Selects(q.session) && !v.Precedes(q.began) {
 			q.end(errRevoked)
 		}
 	}

@@ -56,7 +56,8 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 		return result{}, &registry.Error{URI: wamp.ErrNoSuchSession, Message: fmt.Sprintf("%d is your own session: leave with GOODBYE", id)}
 	}
 	_, listed := m.realm.Session(id)
-	if !listed && !m.connected.IsMoving(a.caller.Realm, id) && !m.isHTTPEventStream(id) {
+	// An HTTP event stream subscribes without appearing in the session list.
+	if !listed && !m.connected.IsMoving(a.caller.Realm, id) && !m.realm.IsSubscriber(id) {
 		return result{}, noSuchSession(id)
 	}
 	// Broadcast the kill to all routers before sending it to the session's own router. A session that is moving to another
@@ -68,17 +69,6 @@ func (m *Meta) sessionKill(a *arguments) (result, error) {
 		return result{}, nil
 	}
 	return result{}, err
-}
-
-// isHTTPEventStream reports whether id belongs to an HTTP event stream, which subscribes without appearing in the session list. The
-// caller must have checked that id is not in that list.
-func (m *Meta) isHTTPEventStream(id wamp.ID) bool {
-	for s := range m.realm.Subscriptions {
-		if slices.Contains(s.Sessions, id) {
-			return true
-		}
-	}
-	return false
 }
 
 // evict applies a kill to the selected clients that are not in the session list, such as HTTP event streams.
@@ -93,18 +83,16 @@ func (m *Meta) evict(a *arguments, kill *command, selected broker.Eviction) erro
 	return nil
 }
 
-// killMatching ends the sessions for which wanted returns true, except for the caller's own, and returns their ids. If
-// unlisted is not nil, it also evicts the matching clients outside the session list, such as HTTP event streams.
-func (m *Meta) killMatching(a *arguments, position int, unlisted *broker.Eviction, wanted func(*registry.SessionInfo) bool) ([]wamp.ID, error) {
+// killSessions ends the sessions with the given ids, except for the caller's own, and returns the ids of those that it has found.
+// If unlisted is not nil, it also evicts the matching clients outside the session list, such as HTTP event streams.
+func (m *Meta) killSessions(a *arguments, position int, unlisted *broker.Eviction, ids []wamp.ID) ([]wamp.ID, error) {
 	o, err := a.killCommand(position)
 	if err != nil {
 		return nil, err
 	}
 	message, killed := o.encode(), []wamp.ID{}
-	for _, id := range m.sessions(func(info *registry.SessionInfo) bool {
-		return info.Session != a.caller.ID && wanted(info)
-	}) {
-		if m.realm.SendToSession(id, message) {
+	for _, id := range ids {
+		if id != a.caller.ID && m.realm.SendToSession(id, message) {
 			killed = append(killed, id)
 		}
 	}
@@ -128,7 +116,13 @@ func (m *Meta) killByAuthID(a *arguments) (result, error) {
 		return result{}, err
 	}
 	unlisted := unlessEmpty(broker.Eviction{AuthID: authID})
-	killed, err := m.killMatching(a, 1, unlisted, func(info *registry.SessionInfo) bool { return info.AuthID == authID })
+	var ids []wamp.ID
+	m.realm.SessionsOf(authID, func(info *registry.SessionInfo) bool {
+		ids = append(ids, info.Session)
+		return true
+	})
+	slices.Sort(ids)
+	killed, err := m.killSessions(a, 1, unlisted, ids)
 	return singleResult(killed), err
 }
 
@@ -138,7 +132,7 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 		return result{}, err
 	}
 	unlisted := unlessEmpty(broker.Eviction{AuthRole: role})
-	killed, err := m.killMatching(a, 1, unlisted, func(info *registry.SessionInfo) bool { return info.AuthRole == role })
+	killed, err := m.killSessions(a, 1, unlisted, m.sessions([]string{role}, true))
 	if m.crossbar() {
 		return singleResult(killed), err
 	}
@@ -146,6 +140,6 @@ func (m *Meta) killByAuthRole(a *arguments) (result, error) {
 }
 
 func (m *Meta) killAll(a *arguments) (result, error) {
-	killed, err := m.killMatching(a, 0, &broker.Eviction{}, func(*registry.SessionInfo) bool { return true })
+	killed, err := m.killSessions(a, 0, &broker.Eviction{}, m.sessions(nil, false))
 	return singleResult(len(killed)), err
 }

@@ -100,15 +100,18 @@ func FuzzArguments(f *testing.F) {
 // empty is a realm without sessions, registrations or subscriptions.
 type empty struct{}
 
-func (empty) Refresh(context.Context)                            {}
-func (empty) WatchRouterOf(wamp.ID) func() bool                  { return func() bool { return true } }
-func (empty) ConfirmChanges(context.Context, wamp.ID)            {}
-func (empty) Session(wamp.ID) (registry.SessionInfo, bool)       { return registry.SessionInfo{}, false }
-func (empty) Sessions(func(registry.SessionInfo) bool)           {}
-func (empty) SendToSession(wamp.ID, []byte) bool                 { return false }
-func (empty) Procedures(func(registry.ProcedureInfo) bool)       {}
-func (empty) MatchSubscriptions(string) []wamp.ID                { return nil }
-func (empty) Subscriptions(func(registry.SubscriptionInfo) bool) {}
+func (empty) Refresh(context.Context)                             {}
+func (empty) WatchRouterOf(wamp.ID) func() bool                   { return func() bool { return true } }
+func (empty) ConfirmChanges(context.Context, wamp.ID)             {}
+func (empty) Session(wamp.ID) (registry.SessionInfo, bool)        { return registry.SessionInfo{}, false }
+func (empty) Sessions(func(registry.SessionInfo) bool)            {}
+func (empty) SessionsOf(string, func(*registry.SessionInfo) bool) {}
+func (empty) SessionsByRole() map[string]int                      { return nil }
+func (empty) IsSubscriber(wamp.ID) bool                           { return false }
+func (empty) SendToSession(wamp.ID, []byte) bool                  { return false }
+func (empty) Procedures(func(registry.ProcedureInfo) bool)        {}
+func (empty) MatchSubscriptions(string) []wamp.ID                 { return nil }
+func (empty) Subscriptions(func(registry.SubscriptionInfo) bool)  {}
 
 func (empty) Procedure(wamp.Match, string) (registry.ProcedureInfo, bool) {
 	return registry.ProcedureInfo{}, false

@@ -56,11 +56,11 @@ func details(info *registry.SessionInfo) map[string]any {
 	return d
 }
 
-// sessions returns the sorted ids of the realm's sessions for which wanted returns true.
-func (m *Meta) sessions(wanted func(*registry.SessionInfo) bool) []wamp.ID {
+// sessions returns the sorted ids of the realm's sessions. If filter is true, it returns only those with one of the roles.
+func (m *Meta) sessions(roles []string, filter bool) []wamp.ID {
 	ids := []wamp.ID{}
 	for info := range m.realm.Sessions {
-		if wanted(&info) {
+		if !filter || slices.Contains(roles, info.AuthRole) {
 			ids = append(ids, info.Session)
 		}
 	}
@@ -68,26 +68,26 @@ func (m *Meta) sessions(wanted func(*registry.SessionInfo) bool) []wamp.ID {
 	return ids
 }
 
-// sessionsInRoles returns the ids of the sessions whose role is listed in the call's first argument, or of all sessions if that
-// argument is omitted.
-func (m *Meta) sessionsInRoles(a *arguments) ([]wamp.ID, error) {
+func (m *Meta) sessionCount(a *arguments) (result, error) {
 	roles, filter, err := a.strings(0, "filter_authroles")
 	if err != nil {
-		return nil, err
+		return result{}, err
 	}
-	return m.sessions(func(info *registry.SessionInfo) bool {
-		return !filter || slices.Contains(roles, info.AuthRole)
-	}), nil
-}
-
-func (m *Meta) sessionCount(a *arguments) (result, error) {
-	ids, err := m.sessionsInRoles(a)
-	return singleResult(len(ids)), err
+	count := 0
+	for role, sessions := range m.realm.SessionsByRole() {
+		if !filter || slices.Contains(roles, role) {
+			count += sessions
+		}
+	}
+	return singleResult(count), nil
 }
 
 func (m *Meta) sessionList(a *arguments) (result, error) {
-	ids, err := m.sessionsInRoles(a)
-	return singleResult(ids), err
+	roles, filter, err := a.strings(0, "filter_authroles")
+	if err != nil {
+		return result{}, err
+	}
+	return singleResult(m.sessions(roles, filter)), nil
 }
 
 func (m *Meta) sessionGet(a *arguments) (result, error) {

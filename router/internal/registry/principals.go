@@ -1,6 +1,9 @@
 package registry
 
-import "sync"
+import (
+	"maps"
+	"sync"
+)
 
 // Session is a session in the table. The sessions of one principal form a linked list.
 type Session struct {
@@ -19,6 +22,8 @@ type principals struct {
 	first map[Principal]*Session
 	// remote maps a realm to its number of sessions on other replicas.
 	remote map[string]int
+	// byRole maps a realm and a role to its number of sessions. It has no empty entries.
+	byRole map[string]map[string]int
 }
 
 // Principal is an authid in a realm.
@@ -35,6 +40,10 @@ func (pr *principals) Add(s *Session) {
 		s.next.previous = s
 	}
 	pr.first[of] = s
+	if pr.byRole[s.Realm] == nil {
+		pr.byRole[s.Realm] = map[string]int{}
+	}
+	pr.byRole[s.Realm][s.AuthRole]++
 	if s.Remote {
 		pr.remote[s.Realm]++
 	}
@@ -55,6 +64,14 @@ func (pr *principals) Remove(s *Session) {
 	if s.next != nil {
 		s.next.previous = s.previous
 	}
+	roles := pr.byRole[s.Realm]
+	roles[s.AuthRole]--
+	if roles[s.AuthRole] == 0 {
+		delete(roles, s.AuthRole)
+	}
+	if len(roles) == 0 {
+		delete(pr.byRole, s.Realm)
+	}
 	if s.Remote {
 		pr.remote[s.Realm]--
 		if pr.remote[s.Realm] == 0 {
@@ -68,6 +85,13 @@ func (pr *principals) Remote(realm string) int {
 	pr.mu.RLock()
 	defer pr.mu.RUnlock()
 	return pr.remote[realm]
+}
+
+// ByRole returns the number of a realm's sessions for each role that has any.
+func (pr *principals) ByRole(realm string) map[string]int {
+	pr.mu.RLock()
+	defer pr.mu.RUnlock()
+	return maps.Clone(pr.byRole[realm])
 }
 
 // Each calls f for each session of a principal, in no order, until f returns false. f must not call

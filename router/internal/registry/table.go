@@ -86,7 +86,8 @@ type Slot struct {
 
 // New returns an empty table.
 func New() *Table {
-	t := &Table{declared: map[ProcedureKey]*Declaration{}, realms: map[string]string{}, Principals: principals{first: map[Principal]*Session{}, remote: map[string]int{}}}
+	t := &Table{declared: map[ProcedureKey]*Declaration{}, realms: map[string]string{}}
+	t.Principals = principals{first: map[Principal]*Session{}, remote: map[string]int{}, byRole: map[string]map[string]int{}}
 	for i := range t.Slots {
 		t.Slots[i].ID = SlotID(i)
 	}

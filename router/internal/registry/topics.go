@@ -22,6 +22,34 @@ type topics struct {
 	// remoteSubscribers is the number of subscribers at other replicas, and patternCount the number of subscribed patterns.
 	// While a count is 0, events skip the corresponding lookup.
 	remoteSubscribers, patternCount atomic.Int64
+
+	mu sync.Mutex
+	// perSession has the number of subscriptions of each session that has any.
+	perSession map[realmSession]int
+}
+
+type realmSession struct {
+	realm   string
+	session wamp.ID
+}
+
+// HasSubscriber reports whether session has a subscription in realm.
+func (tp *topics) HasSubscriber(realm string, session wamp.ID) bool {
+	tp.mu.Lock()
+	defer tp.mu.Unlock()
+	return tp.perSession[realmSession{realm, session}] > 0
+}
+
+func (tp *topics) countSubscriptions(of realmSession, change int) {
+	tp.mu.Lock()
+	defer tp.mu.Unlock()
+	if tp.perSession == nil {
+		tp.perSession = map[realmSession]int{}
+	}
+	tp.perSession[of] += change
+	if tp.perSession[of] == 0 {
+		delete(tp.perSession, of)
+	}
 }
 
 // Topic is a topic, or a pattern of topics, with its subscribers on all replicas.
@@ -141,6 +169,9 @@ func (t *Topic) Add(s Subscriber, remote bool) (first bool) {
 	first = len(t.subscribers) == 0
 	at, _ := slices.BinarySearchFunc(t.subscribers, s, compareSubscribers)
 	t.subscribers = slices.Insert(t.subscribers, at, s)
+	if t.table != nil {
+		t.table.countSubscriptions(realmSession{t.Realm, s.Session}, 1)
+	}
 	if remote {
 		t.countRemote(s.Member, 1)
 	}
@@ -175,6 +206,7 @@ func (tp *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) 
 			}
 		}
 	}
+	tp.countSubscriptions(realmSession{t.Realm, subscriber.Session}, -removed)
 	t.tombstones += removed
 	if 2*t.tombstones >= len(t.subscribers) {
 		t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == nil })

@@ -102,7 +102,7 @@ func withFixture(t *testing.T, routers int, l load, test func(*fixture)) {
 	if l.service {
 		declaration = routertest.Service("app", l.fields)
 	}
-	documents := routertest.OpenRealm + declaration + l.documents
+	documents := routertest.OpenRealm + "  http: {}\n" + declaration + l.documents
 	routertest.Run(t, routertest.Config{Replicas: routers, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(hop, 0)
 		fx := &fixture{load: l, t: t, cluster: c, declared: documents, running: map[invocation]bool{}}

@@ -53,6 +53,9 @@ var operations = []operation{
 	{name: "wildcard registers and unregisters", prepare: prepareRegistration("other..get", "wildcard")},
 	{name: publishes, prepare: preparePublish},
 	{name: "subscribe and unsubscribe", prepare: prepareSubscribe},
+	{name: "log-out", prepare: prepareLogOut},
+	{name: "session that has left is killed", prepare: prepareMetaCall("wamp.session.kill", wamp.ErrNoSuchSession, 1)},
+	{name: "sessions are counted", prepare: prepareMetaCall("wamp.session.count", "")},
 
 	{name: "a second passes", bulk: true, prepare: prepareIdleSecond},
 	{name: "all calls are canceled", needs: hasCalls, bulk: true, prepare: prepareCancelAll},
@@ -161,6 +164,27 @@ func preparePublish(fx *fixture) func() {
 
 func prepareSubscribe(fx *fixture) func() {
 	return func() { must.Succeed(fx.t, fx.provider.Unsubscribe(fx.subscribe(fx.provider, topic, nil))) }
+}
+
+// prepareLogOut ends the only session of a user by its authid.
+func prepareLogOut(fx *fixture) func() {
+	user := fx.cluster.Join(fx.calleeRouter)
+	session, err := fx.other.Call("wamp.session.get", uint64(user.ID))
+	must.Succeed(fx.t, err)
+	authID := session.Args[0].(map[string]any)["authid"]
+	return func() {
+		killed, err := fx.other.Call("wamp.session.kill_by_authid", authID)
+		must.Succeed(fx.t, err)
+		if ids := killed.Args[0].([]any); len(ids) != 1 {
+			fx.t.Fatalf("the log-out has ended the sessions %v, want only %d", ids, user.ID)
+		}
+	}
+}
+
+func prepareMetaCall(uri, wantError string, args ...any) func(*fixture) func() {
+	return func(fx *fixture) func() {
+		return func() { fx.await(call{answer: fx.other.StartCall(uri, args...)}, wantError) }
+	}
 }
 
 func prepareIdleSecond(*fixture) func() {

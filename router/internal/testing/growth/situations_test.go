@@ -3,6 +3,7 @@ package growth
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -155,6 +156,7 @@ var situations = []situation{
 	{"services of two sessions", sessions, servicesOfTwoSessions, nil},
 
 	{"subscribers", sessions, subscribers, eventsToAll},
+	{"event streams", sessions, withBackground(eventStreams), nil},
 	{"topics", entries, withBackground(subscriptions("many.t%d", "")), nil},
 	{"prefix subscriptions", entries, withBackground(subscriptions("many.t%d.", "prefix")), nil},
 	{"wildcard subscriptions", entries, withBackground(subscriptions("many..t%d", "wildcard")), nil},
@@ -218,6 +220,19 @@ func waitingCallers(size int) load {
 
 func subscribers(size int) load {
 	return load{fields: roundRobin, callees: fewCallees, subscribers: size}
+}
+
+// eventStreams opens size streams of server-sent events, each for a topic of its own.
+func eventStreams(fx *fixture, size int) {
+	for i := range size {
+		url := fmt.Sprintf("http://%s/%s/events/many.t%d", fx.cluster.Address(fx.calleeRouter), routertest.Realm, i)
+		response, err := fx.cluster.HTTP().Do(must.Value(http.NewRequestWithContext(fx.t.Context(), http.MethodGet, url, nil)))
+		must.Succeed(fx.t, err)
+		fx.t.Cleanup(func() { _ = response.Body.Close() })
+		if response.StatusCode != http.StatusOK {
+			fx.t.Fatalf("an event stream is answered with %s", response.Status)
+		}
+	}
 }
 
 // withBackground returns a load with a few callees, in which only the objects that background creates grow with the size.

@@ -17,6 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testcert"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testwait"
+	"github.com/wamp-operator/wamp-operator/internal/timegrid"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
@@ -68,7 +69,7 @@ func TestOnlyTheCertificateInTheFilesIsReportedAsExpired(t *testing.T) {
 		var log logbuffer.Buffer
 		c := must.Value(newCertificate(path, path, slog.New(slog.NewTextHandler(&log, nil))))
 		var changes atomic.Int32
-		go c.watchExpiry(t.Context(), func() { changes.Add(1) })
+		go c.watchExpiry(t.Context(), timegrid.New(), func() { changes.Add(1) })
 
 		time.Sleep(time.Until(first) - time.Second)
 		replaceKeyPair(t, path, second)
@@ -92,7 +93,7 @@ func TestExpiredCertificateIsReplacedAsSoonAsBothFilesAreNew(t *testing.T) {
 		must.Succeed(t, os.Link(certFile, keyFile))
 		var log logbuffer.Buffer
 		c := must.Value(newCertificate(certFile, keyFile, slog.New(slog.NewTextHandler(&log, nil))))
-		go c.watchExpiry(t.Context(), func() {})
+		go c.watchExpiry(t.Context(), timegrid.New(), func() {})
 		synctest.Wait()
 
 		replaceKeyPair(t, keyFile, time.Now().Add(time.Hour))

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/timegrid"
 )
 
 func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
@@ -72,7 +74,7 @@ func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
 		var routers sync.WaitGroup
 		for range 2 {
 			var procedures atomic.Int64
-			routers.Go(func() { paceGC(ctx, func() int64 { return procedures.Add(manyProcedures) }) })
+			routers.Go(func() { paceGC(ctx, timegrid.New(), func() int64 { return procedures.Add(manyProcedures) }) })
 		}
 		want("a burst far below the limit", usual)
 		used := readMetric("/memory/classes/total:bytes") - readMetric("/memory/classes/heap/released:bytes")
@@ -109,7 +111,7 @@ func TestStopRightAfterASampleRestoresTheGCPercentage(t *testing.T) {
 	_ = os.Unsetenv("GOGC")
 	defer debug.SetGCPercent(debug.SetGCPercent(usual))
 	synctest.Test(t, func(t *testing.T) {
-		paceGC(endsWithFrequentGC{t.Context()}, func() int64 { return manyProcedures })
+		paceGC(endsWithFrequentGC{t.Context()}, timegrid.New(), func() int64 { return manyProcedures })
 		if got := readMetric("/gc/gogc:percent"); got != usual {
 			t.Errorf("GOGC is %d, want %d", got, usual)
 		}

@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"sync"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
 )
 
 // This file detects that the kernel throttles the process because it has used up its container's CPU limit. The
@@ -14,10 +16,9 @@ import (
 const (
 	// sampleInterval is the shortest time between two readings of the cgroup's throttling counter.
 	sampleInterval = 40 * time.Millisecond
-	// limitLookupInterval is the time between two searches for the CPU limit, which can change while the process runs. A gap of
-	// lateSampleGap between two samples also triggers a search, because a new limit may have caused it.
+	// limitLookupInterval is the time between two searches for the CPU limit, which can change while the process runs. A sample
+	// that is late by sampleInterval also triggers a search, because a new limit may have delayed it.
 	limitLookupInterval = 5 * time.Second
-	lateSampleGap       = 90 * time.Millisecond
 	// throttledStateTTL is how long cpuMonitor.Throttled stays true after the last throttling.
 	throttledStateTTL = 3 * time.Second
 	// maxThrottlingGap is the pause after which further CPU throttling no longer counts as continuous with the earlier
@@ -63,7 +64,7 @@ func (m *cpuMonitor) Throttled() bool {
 	if m == nil {
 		return false
 	}
-	m.sample()
+	m.sample(link.CheckInterval)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return time.Since(m.throttledAt) < throttledStateTTL
@@ -74,7 +75,7 @@ func (m *cpuMonitor) LowLimitWarning() string {
 	if m == nil {
 		return ""
 	}
-	m.sample()
+	m.sample(readinessPollInterval)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if time.Since(m.shortageAt) >= shortageWarningTTL {
@@ -83,7 +84,8 @@ func (m *cpuMonitor) LowLimitWarning() string {
 	return fmt.Sprintf("its CPU limit of %dm throttled it within the last ten minutes for so long that calls and heartbeats were late", m.limit.millicores)
 }
 
-func (m *cpuMonitor) sample() {
+// sample reads the counters if that is due. callInterval is the usual time between the calls of its caller.
+func (m *cpuMonitor) sample(callInterval time.Duration) {
 	now := time.Now()
 	m.mu.Lock()
 	before := m.sampledAt
@@ -93,7 +95,7 @@ func (m *cpuMonitor) sample() {
 	}
 	m.sampledAt = now
 	current := m.limit
-	search := now.Sub(m.searchedAt) >= limitLookupInterval || current.millicores == 0 && now.Sub(before) >= lateSampleGap
+	search := now.Sub(m.searchedAt) >= limitLookupInterval || current.millicores == 0 && now.Sub(before) >= callInterval+sampleInterval
 	if search {
 		m.searchedAt = now
 	}

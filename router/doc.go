@@ -28,6 +28,9 @@
 //   - Payloads are checked in one loop without recursion, JSON with AVX2 where the processor supports it (package scan).
 //   - An idle connection has no writer goroutine. In the event loop it has no reader and no buffer either. After a burst of
 //     clients or registrations the router collects garbage once and returns memory to the system (memory.go).
+//   - Periodic work shares its wake-ups (package timegrid), and the cluster protocol leaves out ticks while nothing waits for
+//     one (control.Machine.MayRest).
+//   - An event is encoded and compressed once for all its subscribers (transport.Shared).
 //   - Registrations and subscriptions that arrive together are batched, both in the messages to the other routers and in the
 //     writes of their answers (package core).
 //   - With many procedures the GC runs more often, but not while their number changes fast (gc.go).

@@ -8,6 +8,8 @@ import (
 	"runtime/metrics"
 	"sync"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/timegrid"
 )
 
 const (
@@ -88,12 +90,10 @@ func requestFrequentGC(frequent bool) {
 }
 
 // paceGC adapts the GC frequency to the number of procedures until ctx ends. It does nothing if the environment sets GOGC.
-func paceGC(ctx context.Context, procedures func() int64) {
+func paceGC(ctx context.Context, grid timegrid.Grid, procedures func() int64) {
 	if _, chosen := os.LookupEnv("GOGC"); chosen {
 		return
 	}
-	ticker := time.NewTicker(gcSampleInterval)
-	defer ticker.Stop()
 	var pace gcPacer
 	requested := false
 	for {
@@ -103,7 +103,7 @@ func paceGC(ctx context.Context, procedures func() int64) {
 				requestFrequentGC(false)
 			}
 			return
-		case <-ticker.C:
+		case <-grid.Next(gcSampleInterval):
 		}
 		n := procedures()
 		short := n >= manyProcedures/2 && memoryShort() // with few procedures, skip reading the memory metrics

@@ -49,14 +49,12 @@ const (
 // registered or left. That leaves garbage which an idle router would not collect. It collects once
 // after each burst.
 func (r *Router) releaseMemory() {
-	ticker := time.NewTicker(memoryReleaseInterval)
-	defer ticker.Stop()
 	clients, changes := burstDetector{minGrowth: clientBurst}, burstDetector{minGrowth: changeBurst}
 	for {
 		select {
 		case <-r.ctx.Done():
 			return
-		case <-ticker.C:
+		case <-r.node.Grid().Next(memoryReleaseInterval):
 		}
 		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // a pod's memory limit may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))

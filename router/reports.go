@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/view"
@@ -74,14 +73,12 @@ func (r *Router) runRecorder() {
 
 // watchProblems samples the outcomes of calls, and logs when another router has the name of this one.
 func (r *Router) watchProblems() {
-	tick := time.NewTicker(report.SampleEvery)
-	defer tick.Stop()
 	logged := ""
 	for {
 		select {
 		case <-r.ctx.Done():
 			return
-		case <-tick.C:
+		case <-r.node.Grid().Next(report.SampleEvery):
 		}
 		r.problems.Sample()
 		conflict := r.nameConflict()

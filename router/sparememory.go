@@ -77,18 +77,19 @@ func readMemoryUse() memoryUse {
 // remeasureWhileFull collects garbage while the router refuses connections for lack of memory. An idle router would otherwise
 // notice only after minutes that clients have left.
 func (r *Router) remeasureWhileFull() {
-	timer := time.NewTimer(minRemeasureInterval)
-	defer timer.Stop()
+	next := r.node.Grid().Next(minRemeasureInterval)
 	for {
 		select {
 		case <-r.ctx.Done():
 			return
-		case <-timer.C:
+		case <-next:
 		}
 		began := time.Now()
-		if r.spareMemory() <= 0 {
-			runtime.GC()
+		if r.spareMemory() > 0 {
+			next = r.node.Grid().Next(minRemeasureInterval)
+			continue
 		}
-		timer.Reset(max(minRemeasureInterval, remeasureCostDivisor*time.Since(began)))
+		runtime.GC()
+		next = time.After(max(minRemeasureInterval, remeasureCostDivisor*time.Since(began)))
 	}
 }

@@ -66,6 +66,26 @@ func TestRuntimeShowsWhetherOthersAreIdle(t *testing.T) {
 	}
 }
 
+func TestWatchdogChecksRarelyUntilTheProtocolStalls(t *testing.T) {
+	for stallsAt := time.Minute; stallsAt < time.Minute+relaxedInterval; stallsAt += 50 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			healthyChecks := 0
+			awaitDeadlock(t.Context(), func() time.Duration {
+				stalled := max(0, time.Since(began)-stallsAt)
+				if stalled == 0 {
+					healthyChecks++
+				}
+				return stalled
+			}, func() bool { return true })
+			late := time.Since(began) - stallsAt - deadlockTimeout
+			if healthyChecks > 60 || late < 0 || late > 2*watchdogInterval {
+				t.Errorf("%d checks in a healthy minute, and the deadlock is found %v late, want at most 60 and %v", healthyChecks, late, 2*watchdogInterval)
+			}
+		})
+	}
+}
+
 func TestWaitingOrClosedRouterLooksNotBlocked(t *testing.T) {
 	cfg, err := config.LoadRouter(file(t, "router.yaml", `apiVersion: wamp-operator.io/v1alpha1
 kind: RouterConfiguration

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/wamp-operator/wamp-operator/internal/timegrid"
 )
 
 const (
@@ -19,13 +21,25 @@ const (
 	noLimitV1 = 1 << 62
 )
 
-// BoundMemory keeps Go's soft memory limit at 90 % of the container's limit until ctx ends, so that the process is not
-// OOM-killed for memory that the GC could free. The limit is lower while the kernel needs much of the container's memory for the
-// process's sockets. BoundMemory returns the limit, which is math.MaxInt64 if the container has none. It changes nothing if
-// GOMEMLIMIT is set.
-func BoundMemory(ctx context.Context) (int64, error) {
+// BoundMemory sets Go's soft memory limit to 90 % of the container's limit, so that the process is not OOM-killed for memory that
+// the GC could free. The limit is lower while the kernel needs much of the container's memory for the process's sockets.
+// BoundMemory returns the limit, which is math.MaxInt64 if the container has none. It changes nothing if GOMEMLIMIT is set.
+//
+// follow keeps the limit up to date until ctx ends. It is valid even after an error.
+func BoundMemory() (limit int64, follow func(ctx context.Context, grid timegrid.Grid), err error) {
 	usable := &usableMemory{root: os.DirFS("/"), readLimit: memlimit.FromCgroup}
-	return memlimit.Set(memlimit.WithProvider(usable.bytes), memlimit.WithRefreshInterval(ctx, kernelInterval))
+	provider := memlimit.WithProvider(usable.bytes)
+	limit, err = memlimit.Set(provider)
+	return limit, func(ctx context.Context, grid timegrid.Grid) {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-grid.Next(kernelInterval):
+				_, _ = memlimit.Set(provider) // after an error, the previous limit stays
+			}
+		}
+	}, err
 }
 
 // usableMemory finds the part of the container's memory limit that the kernel leaves to the process. It is not safe for

@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/core"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/link"
 	"github.com/wamp-operator/wamp-operator/router/internal/cluster/wire"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -30,13 +31,15 @@ const (
 // checkLinks sends liveness probes to the routers that are late in confirming heartbeats, if the partitionPolicy is
 // Majority. It runs until the node closes.
 func (n *Node) checkLinks() {
-	ticker := time.NewTicker(link.CheckInterval)
-	defer ticker.Stop()
 	for {
+		interval := link.CheckInterval
+		if !n.hasOtherMembers() {
+			interval = core.RestInterval
+		}
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-ticker.C:
+		case <-n.grid.Next(interval):
 		}
 		if n.table.Quorum.Load() == 0 {
 			continue
@@ -50,6 +53,15 @@ func (n *Node) checkLinks() {
 			return true
 		})
 	}
+}
+
+func (n *Node) hasOtherMembers() bool {
+	for _, m := range n.table.Members.Range {
+		if m != n.self {
+			return true
+		}
+	}
+	return false
 }
 
 // needsLinkCheck reports whether the link to the router m should be probed, because the last heartbeat that m has confirmed

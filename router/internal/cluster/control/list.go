@@ -300,6 +300,12 @@ func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	m.EndStep()
 }
 
+// HasVersion reports whether the copy of a member's records is at least as new as version.
+func (m *Machine) HasVersion(id member.ID, version uint64) bool {
+	p := m.Peer(id)
+	return p != nil && !p.isBehind(version)
+}
+
 // isBehind reports whether the copy of p's records is older than version, or has not been confirmed on the current link.
 // Registrations wait for that confirmation, so its loss has to be repaired like that of a change.
 func (p *Peer) isBehind(version uint64) bool { return p.Version < version || !p.Synced }

@@ -267,7 +267,7 @@ func (m *Machine) EndStep() {
 	m.answerConfirmations()
 }
 
-// Tick handles the passing of time. It must be called every few tens of milliseconds.
+// Tick handles the passing of time. It must be called every few tens of milliseconds, except as MayRest allows.
 func (m *Machine) Tick() {
 	m.slotsChanged = true
 	m.flushDelayedRecords()

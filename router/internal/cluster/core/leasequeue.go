@@ -38,6 +38,12 @@ func (q *leaseQueue) add(session wamp.ID, do func(*control.Machine)) int {
 	return q.bySession[session]
 }
 
+func (q *leaseQueue) isEmpty() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.inputs) == 0
+}
+
 func (q *leaseQueue) take() []func(*control.Machine) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -57,6 +63,7 @@ func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 		}
 		do(m)
 	})
+	c.signalInput()
 	if queued >= maxQueuedLeases {
 		c.StepLease(session, func(*control.Machine) {})
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/netio/backlog"
+	"github.com/wamp-operator/wamp-operator/internal/timegrid"
 	"github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 )
 
@@ -105,6 +106,8 @@ type Handler struct {
 	Throttled func() bool
 	// Timeout is how long the other side may be silent before the link is closed. The minimum is member.BreakAfter.
 	Timeout time.Duration
+	// Grid aligns the link's checks with other periodic work.
+	Grid timegrid.Grid
 	// Ping sends a frame that the other side answers. If large is true, the frame and its answer are larger than one packet.
 	// Ping must not block. If it is nil, dead connections are not detected.
 	Ping func(via *backlog.Via, large bool)

@@ -79,8 +79,7 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 	// link timeout must also delay that report.
 	silentAfter := SilentAfter + timeout - member.BreakAfter
 	errSilence := fmt.Errorf("%w for %v", linkhealth.ErrSilence, timeout)
-	ticker := time.NewTicker(CheckInterval)
-	defer ticker.Stop()
+	tick := user.Grid.Next(CheckInterval)
 	var (
 		via            backlog.Via
 		control, calls writeStallDetector
@@ -96,7 +95,8 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 		select {
 		case <-l.Done:
 			return ErrClosed
-		case <-ticker.C:
+		case <-tick:
+			tick = user.Grid.Next(CheckInterval)
 		}
 		now := time.Now()
 		late := now.Sub(lastCheck) > lateTickThreshold

@@ -70,6 +70,7 @@ type simNode struct {
 	restartedAs *simNode
 	// unheardOf has callees that got REGISTERED while this member did not answer; see the exceptions of P1.
 	unheardOf []*simCallee
+	rest      simRest
 	// foundSilent is when this member last reported a peer as silent.
 	foundSilent time.Time
 
@@ -302,7 +303,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	}
 	var tick func()
 	tick = func() {
-		n.step((*control.Machine).Tick)
+		n.tick()
 		n.later(s.tickEvery, tick)
 	}
 	n.later(s.randomDuration(0, s.tickEvery), tick)
@@ -379,6 +380,7 @@ func (n *simNode) Go(f func()) { n.later(n.net.randomDuration(0, 5*time.Millisec
 
 // Output implements core.Driver.
 func (n *simNode) Output(out control.Output) {
+	n.checkRest(out)
 	n.callbacks = append(n.callbacks, out.Callbacks...)
 	n.revocations = append(n.revocations, out.Revoked...)
 	for _, id := range out.ExitChecks {

@@ -220,6 +220,14 @@ func (m *Machine) Tick() {
 	}
 }
 
+// MayRest reports whether no Tick has anything to do before the given time, unless an input arrives first.
+func (m *Machine) MayRest(until time.Time) bool {
+	s := &m.scheduler
+	open := len(s.queue) + len(s.backlog) + len(s.evaluateFirst) + len(m.longCallWaits) + len(m.switchovers) + len(m.keepers.polled)
+	isDue := func(t timers) bool { return len(t) > 0 && t[0].at.Before(until) }
+	return open == 0 && !isDue(s.timers) && !isDue(s.polls)
+}
+
 // Run advances the elections that inputs or timers have queued, up to a limit on the number of candidates evaluated. The
 // remaining elections go to a backlog for later calls.
 func (m *Machine) Run() {

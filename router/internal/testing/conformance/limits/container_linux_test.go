@@ -27,6 +27,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/must"
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/internal/timegrid"
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -45,9 +46,11 @@ func init() {
 	if err := joinCgroup(dir, os.Getpid()); err != nil {
 		panic(err)
 	}
-	if _, err := container.BoundMemory(context.Background()); err != nil {
+	_, follow, err := container.BoundMemory()
+	if err != nil {
 		panic(err)
 	}
+	go follow(context.Background(), timegrid.New())
 }
 
 // containedRouter is a router with default limits in a container. With -flood.cgroup the kernel enforces the container's limit.

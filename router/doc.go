@@ -33,7 +33,8 @@
 //   - An event is encoded and compressed once for all its subscribers (transport.Shared).
 //   - Registrations and subscriptions that arrive together are batched, both in the messages to the other routers and in the
 //     writes of their answers (package core).
-//   - With many procedures the GC runs more often, but not while their number changes fast (gc.go).
+//   - With many procedures the GC runs more often, but not while their number changes fast (gc.go). With a small heap,
+//     wamp-router serve makes it run less often (container.KeepMinimumHeap).
 //   - Large buffers are copied in pieces, and at most half of the processors copy at a time (package budget).
 //
 // Apart from that, no setting of GOGC, GOMAXPROCS or the buffer sizes is better than the default. The number of reader

@@ -64,6 +64,12 @@ func (q *Queue) HasHeldCalls() bool { return q.hasHeldCalls }
 
 func (q *Queue) empty() bool { return q.calls == [stateCount]int{} }
 
+// onlyAwaitsEarlierCalls reports whether the queue has calls, and each waits for an earlier call of its caller.
+func (q *Queue) onlyAwaitsEarlierCalls() bool {
+	n := q.calls[ForEarlierCall]
+	return n > 0 && q.calls == [stateCount]int{ForEarlierCall: n} && q.boundUntil.IsZero()
+}
+
 // markDirty schedules the queue to be processed by Machine.Step.
 func (q *Queue) markDirty() {
 	if !q.dirty {
@@ -116,6 +122,10 @@ func (q *Queue) advance() bool {
 	case q.empty() && q.probeBypass():
 	case q.empty() && len(q.blocked) == 0 && !q.tracksUsage():
 		q.m.close(q)
+	case q.onlyAwaitsEarlierCalls():
+		// The queue of the caller's first call polls their common callee, and each call that leaves schedules the next. If all
+		// queues polled, releasing the calls of n procedures would take time in proportion to n squared.
+		q.wakeWithin(RenewalInterval)
 	case len(q.blocked) > 0 || q.calls[ForEarlierCall] > 0 || q.deadline.IsZero():
 		q.wakeWithin(PollInterval)
 	}

@@ -2,6 +2,7 @@ package growth
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -18,10 +19,21 @@ func heldProcedures(size int) load {
 	}
 }
 
+// heldPools is like heldProcedures, with a WampProcedure for each procedure. Each first call then takes a round trip of its own.
+func heldPools(size int) load {
+	var documents strings.Builder
+	for i := range size {
+		documents.WriteString(routertest.Procedure(fmt.Sprintf(heldURIFormat, i), roundRobin+", enforcement: Override, hold: 1m"))
+	}
+	l := heldProcedures(size)
+	l.documents = documents.String()
+	return l
+}
+
 func hasHeldProcedures(fx *fixture) bool { return fx.heldProcedures > 0 }
 
 // prepareRelease calls all procedures of the service in turn, twice. The operation starts an instance, which gets these calls
-// in their order.
+// in their order. The network is slow meanwhile, so that the release takes time, and periodic work for each queue shows.
 func prepareRelease(fx *fixture) func() {
 	var answers []<-chan *wamptest.Message
 	for i := range 2 * fx.heldProcedures {
@@ -29,6 +41,8 @@ func prepareRelease(fx *fixture) func() {
 	}
 	fx.settle()
 	return func() {
+		fx.cluster.Net.SetDelay(2*time.Millisecond, 0)
+		defer fx.cluster.Net.SetDelay(hop, 0)
 		instance := fx.cluster.Join(fx.calleeRouter)
 		for i := range fx.heldProcedures {
 			instance.StartRegister(fmt.Sprintf(heldURIFormat, i), nil, func(m *wamptest.Message) { instance.Yield(m) })

@@ -143,6 +143,7 @@ var situations = []situation{
 	{"held calls that need credits", manyHeld, held(load{fields: roundRobin + oneAtATime}), endedHold},
 	{"held calls of a pattern", entries, held(load{fields: roundRobin + oneAtATime, match: "prefix", uris: true}), endedHold},
 	{"procedures with held calls", entries, heldProcedures, nil},
+	{"pools with held calls", entries, heldPools, nil},
 	{"callers with waiting calls", sessions, waitingCallers, nil},
 	{"procedures with waiting calls", entries, withBackground(waitingRegistrations("many.p%d", "", "many.p%d")), nil},
 	{"patterns with waiting calls", entries, withBackground(waitingRegistrations("many..p%d", "wildcard", "many.x.p%d")), nil},

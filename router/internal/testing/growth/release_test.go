@@ -33,7 +33,7 @@ func heldPools(size int) load {
 func hasHeldProcedures(fx *fixture) bool { return fx.heldProcedures > 0 }
 
 // prepareRelease calls all procedures of the service in turn, twice. The operation starts an instance, which gets these calls
-// in their order. The network is slow meanwhile, so that the release takes time, and periodic work for each queue shows.
+// in their order. The network has the delay of a real one, so that the release takes time, and the polls of its queues count.
 func prepareRelease(fx *fixture) func() {
 	var answers []<-chan *wamptest.Message
 	for i := range 2 * fx.heldProcedures {
@@ -41,7 +41,7 @@ func prepareRelease(fx *fixture) func() {
 	}
 	fx.settle()
 	return func() {
-		fx.cluster.Net.SetDelay(2*time.Millisecond, 0)
+		fx.cluster.Net.SetDelay(200*time.Microsecond, 0)
 		defer fx.cluster.Net.SetDelay(hop, 0)
 		instance := fx.cluster.Join(fx.calleeRouter)
 		for i := range fx.heldProcedures {

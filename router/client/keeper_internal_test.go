@@ -24,6 +24,28 @@ func TestEventsOfALostSessionPrecedeTheSave(t *testing.T) {
 	}
 }
 
+func TestLateEventsAreLostOnlyIfActiveIsReadMeanwhile(t *testing.T) {
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	for _, handlerReads := range []bool{false, true} {
+		periods := newTimeline(&stopLosses{running: stopped})
+		periods.noteRead()
+		periods.change(roleActive)
+		event := periods.addEvent()
+		periods.change(roleStandby)
+		periods.giveUp()
+		periods.beginEvent(event)
+		if handlerReads {
+			periods.noteRead()
+		}
+		periods.finishEvent(event)
+		periods.noteRead()
+		if err := periods.losses.err(); (err != nil) != handlerReads {
+			t.Errorf("handler reads Active = %t: the stop's error is %v", handlerReads, err)
+		}
+	}
+}
+
 func TestTermOfARestartedJobHasNotEnded(t *testing.T) {
 	var token leaseToken
 	token.hold(5)()

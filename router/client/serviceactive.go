@@ -30,7 +30,7 @@ func (s *Service) Active() (bool, error) {
 	candidates := s.leaseCandidates.all
 	started := s.started
 	s.mu.Unlock()
-	s.candidacy.timeline.isRead.Store(true)
+	s.candidacy.timeline.noteRead()
 	s.candidacy.noteSessionEnd()
 	switch on := s.client.current.Load(); {
 	case started && len(candidates) == 0:

@@ -46,6 +46,8 @@ type timeline struct {
 	delayed atomic.Bool
 	// isRead is true once the program has read Service.Active.
 	isRead atomic.Bool
+	// late is the latest active period whose events were handled as a standby, or nil.
+	late   atomic.Pointer[period]
 	losses *stopLosses
 
 	mu      sync.Mutex
@@ -219,10 +221,18 @@ func (t *timeline) awaitBegin(ctx context.Context, p *period) {
 	}
 }
 
-// beginEvent reports an event of p that the program may ignore, although no standby has taken it.
+// beginEvent logs an event of p that the program may ignore, although no standby has taken it.
 func (t *timeline) beginEvent(p *period) {
 	if !t.active.Load() && t.isRead.Load() && p.wasActive.Swap(false) {
+		t.late.Store(p)
 		slog.Error(errLateEvents.Error())
+	}
+}
+
+// noteRead records a read of Service.Active. Late events are lost only if they can have seen it false.
+func (t *timeline) noteRead() {
+	t.isRead.Store(true)
+	if p := t.late.Load(); p != nil && p.open.Load() > 0 && !t.active.Load() {
 		t.losses.record(errLateEvents)
 	}
 }

@@ -25,9 +25,11 @@ class Timeline {
   delayed = false;
   /** Wakes its waiters at each change. */
   changed = new Flag();
-  /** True once the program has read Service.active. */
-  isRead = false;
 
+  /** True once the program has read Service.active. */
+  #isRead = false;
+  /** The latest active period whose events were handled as a standby. @type {Period | undefined} */
+  #late;
   /** The number of waits for an activation that an event's handler may have begun. The activation cannot wait for those. */
   #waitingHandlers = 0;
   #periods = [this.latest];
@@ -116,14 +118,20 @@ class Timeline {
   }
 
   /**
-   * Reports an event that the program may ignore, although no standby has taken it.
+   * Logs an event that the program may ignore, although no standby has taken it.
    * @param {Period} period
    */
   beginEvent(period) {
-    if (!period.wasActive || this.active || !this.isRead) return;
+    if (!period.wasActive || this.active || !this.#isRead) return;
     period.wasActive = false;
+    this.#late = period;
     this.#logger.error('events that have arrived while the instance was active are handled as a standby');
-    this.onLoss();
+  }
+
+  /** Records a read of Service.active. Late events are lost only if they can have seen it false. */
+  noteRead() {
+    this.#isRead = true;
+    if (this.#late?.open && !this.active) this.onLoss();
   }
 
   /** @param {Period} period */

@@ -38,6 +38,7 @@ function setUp(t) {
     const period = timeline.addEvent();
     return async () => {
       timeline.beginEvent(period);
+      timeline.noteRead();
       steps.push(`event, active ${timeline.active}`);
       timeline.finishEvent(period);
       await settle();
@@ -105,7 +106,7 @@ test('events of the standby that outlast the wait of the load are reported', asy
 test('a change waits while earlier events end, and the rest is a loss if they stall', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { steps, timeline, receiveEvent } = setUp(t);
-  timeline.isRead = true;
+  timeline.noteRead();
   timeline.change(true);
   const handlers = [receiveEvent(), receiveEvent(), receiveEvent()];
   timeline.change(false);
@@ -114,6 +115,19 @@ test('a change waits while earlier events end, and the rest is a loss if they st
     await handlers.shift()();
   }
   assert.deepEqual(steps, ['event, active true', 'event, active true', 'loss', 'event, active false']);
+});
+
+test('late events are no loss unless active is read meanwhile', (t) => {
+  const { steps, timeline } = setUp(t);
+  timeline.noteRead();
+  timeline.change(true);
+  const period = timeline.addEvent();
+  timeline.change(false);
+  timeline.giveUp();
+  timeline.beginEvent(period);
+  timeline.finishEvent(period);
+  timeline.noteRead();
+  assert.deepEqual(steps, []);
 });
 
 test('a planned load follows the events of the standby', async (t) => {

@@ -47,6 +47,7 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
 
     async def finish_event(self, period: Period) -> None:
         self.timeline.begin_event(period)
+        self.timeline.note_read()
         self.steps.append(f"event, active {self.timeline.active}")
         self.timeline.finish_event(period)
         await settle()
@@ -102,7 +103,7 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.reports(), [("finish", True), ("load", False)])
 
     async def test_a_change_waits_while_earlier_events_end_and_the_rest_is_a_loss_if_they_stall(self) -> None:
-        self.timeline.is_read = True
+        self.timeline.note_read()
         self.timeline.change(True)
         first, second = self.receive_event(), self.receive_event()
         self.timeline.change(False)
@@ -110,6 +111,18 @@ class KeeperTest(unittest.IsolatedAsyncioTestCase):
             await self.finish_event(first)  # starts the timer anew
             await self.finish_event(second)
         self.assertEqual(self.steps, ["event, active True", "loss", "event, active False"])
+
+    async def test_late_events_are_no_loss_unless_active_is_read_meanwhile(self) -> None:
+        self.timeline.note_read()
+        self.timeline.change(True)
+        event = self.receive_event()
+        self.timeline.stop_waiting()
+        self.timeline.interrupt()
+        with self.assertLogs("wamp_service", "ERROR"):
+            self.timeline.begin_event(event)
+        self.timeline.finish_event(event)
+        self.timeline.note_read()
+        self.assertEqual(self.steps, [])
 
     async def test_a_planned_load_follows_the_events_of_the_standby(self) -> None:
         await self.finish_event(await self.elect_busy_standby(600_000))

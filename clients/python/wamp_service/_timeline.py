@@ -33,10 +33,11 @@ class Timeline:
         self.latest = Period(False, begun=True)  # the period of a new event
         self.delayed = False  # true while a change waits for earlier events
         self.changed = asyncio.Event()  # replaced at each change, so that no waiter has to clear it
-        self.is_read = False  # true once the program has read Service.active
         self.on_loss: Callable[[str], None] = lambda _: None
         # The number of waits for an activation that an event's handler may have begun. It cannot wait for those.
         self._waiting_handlers = 0
+        self._is_read = False  # true once the program has read Service.active
+        self._late: Period | None = None  # the latest active period whose events were handled as a standby
         self._periods = deque([self.latest])
         self._on_begin: dict[Callable[[], None], None] = {}
         self._timer: asyncio.TimerHandle | None = None
@@ -101,10 +102,16 @@ class Timeline:
         self._on_begin[callback] = None
 
     def begin_event(self, period: Period) -> None:
-        """Reports an event that the program may ignore, although no standby has taken it."""
-        if period.was_active and not self.active and self.is_read:
+        """Logs an event that the program may ignore, although no standby has taken it."""
+        if period.was_active and not self.active and self._is_read:
             period.was_active = False
+            self._late = period
             log.error(_LATE_EVENTS)
+
+    def note_read(self) -> None:
+        """Records a read of Service.active, in any thread. Late events are lost only if they can have seen it false."""
+        self._is_read = True
+        if self._late and self._late.open and not self.active:
             self.on_loss(_LATE_EVENTS)
 
     def finish_event(self, period: Period) -> None:

@@ -1,7 +1,6 @@
 package tenure
 
 import (
-	"slices"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -11,9 +10,13 @@ import (
 // the voters for the latest term in which they have seen a holder of one procedure. Package election lets a holder load
 // only after the routers that back it have seen it. In a strict election, one of them is a voter of each later claim.
 
-// retiredFor is how long the latest term of an outdated set of procedures is remembered. An instance that returns later cannot
-// prove that its state of that set is current, and loads.
-const retiredFor = time.Hour
+const (
+	// retiredFor is how long the latest term of an outdated set of procedures is remembered. An instance that returns later cannot
+	// prove that its state of that set is current, and loads.
+	retiredFor = time.Hour
+	// expiryInterval is the time between two searches for expired sets, each of which visits all sets.
+	expiryInterval = time.Minute
+)
 
 // heldScope is a set of procedures with the latest term in which it has had a holder.
 type heldScope struct {
@@ -22,6 +25,12 @@ type heldScope struct {
 	term    uint64
 	// expiresAt is set once the set is retired.
 	expiresAt time.Time
+}
+
+// retiredKey identifies a retired set of procedures.
+type retiredKey struct {
+	election Key
+	encoded  cbor.ByteString
 }
 
 // noteHeld records that the procedures of state have had a holder in term.
@@ -33,38 +42,50 @@ func (l *Ledger) noteHeld(state *ScopeState, term uint64) {
 	}
 	l.heldScopes[state.election] = newer
 	if older.encoded != newer.encoded {
-		l.retire(older)
+		l.retire(state.election, older)
 	}
 }
 
 // retire keeps the term of a set of procedures that an edit has replaced, since the procedures may be in another set now.
-func (l *Ledger) retire(old heldScope) {
-	isKnown := func(other heldScope) bool { return other.term == old.term && other.encoded == old.encoded }
-	if old.term == 0 || slices.ContainsFunc(l.retiredScopes, isKnown) {
-		return
+func (l *Ledger) retire(election Key, old heldScope) {
+	key := retiredKey{election, old.encoded}
+	if old.term > l.retiredScopes[key].term {
+		old.expiresAt = l.now.Add(retiredFor)
+		l.retiredScopes[key] = old
 	}
-	old.expiresAt = l.now.Add(retiredFor)
-	l.retiredScopes = append(l.retiredScopes, old)
 }
 
 // expireRetiredScopes drops the retired sets whose time is up. Each passes its term on to the older sets that share a procedure
 // with it, since those would otherwise count as that procedure's latest.
 func (l *Ledger) expireRetiredScopes() {
-	for len(l.retiredScopes) > 0 && !l.now.Before(l.retiredScopes[0].expiresAt) {
-		expired := l.retiredScopes[0]
-		l.retiredScopes = slices.Delete(l.retiredScopes, 0, 1)
-		supersede := func(held heldScope) heldScope {
-			if held.term < expired.term && held.scope.overlaps(expired.scope) {
-				held.term = expired.term
-			}
-			return held
+	if len(l.retiredScopes) == 0 || l.now.Before(l.nextExpiry) {
+		return
+	}
+	l.nextExpiry = l.now.Add(expiryInterval)
+	expired := newScopeIndex()
+	terms := map[*ScopeState]uint64{}
+	for key, held := range l.retiredScopes {
+		if !l.now.Before(held.expiresAt) {
+			state := &ScopeState{election: key.election, encoded: key.encoded, scope: held.scope}
+			expired.addParts(state)
+			terms[state] = held.term
+			delete(l.retiredScopes, key)
 		}
-		for election, held := range l.heldScopes {
-			l.heldScopes[election] = supersede(held)
+	}
+	if len(terms) == 0 {
+		return
+	}
+	supersede := func(held heldScope) heldScope {
+		for _, state := range expired.search(Key{}, held.scope) {
+			held.term = max(held.term, terms[state])
 		}
-		for i, held := range l.retiredScopes {
-			l.retiredScopes[i] = supersede(held)
-		}
+		return held
+	}
+	for election, held := range l.heldScopes {
+		l.heldScopes[election] = supersede(held)
+	}
+	for key, held := range l.retiredScopes {
+		l.retiredScopes[key] = supersede(held)
 	}
 }
 

@@ -43,3 +43,39 @@ func TestLatestTermAfterEdits(t *testing.T) {
 		t.Errorf("the ledger keeps %d retired scopes, want none", got)
 	}
 }
+
+// Two routers can begin the same term in different elections, and the encoded set of a single procedure is always empty.
+func TestRetiredProceduresWithTheSameTermAreAllRemembered(t *testing.T) {
+	l := New(nil, nil, nil)
+	procedures := []Key{{Realm: "realm1", URI: "com.a"}, {Realm: "realm1", URI: "com.b"}}
+	for _, key := range procedures {
+		l.noteHeld(&ScopeState{election: key, scope: ScopeOf(key)}, 7)
+		l.Forget(key)
+	}
+	for _, key := range procedures {
+		if got := l.latestTermOf(Key{}, key); got != 7 {
+			t.Errorf("the latest term of %s is %d, want 7", key.URI, got)
+		}
+	}
+}
+
+// BenchmarkRenaming measures the renaming of all services, and the expiry of their former sets of procedures.
+func BenchmarkRenaming(b *testing.B) {
+	for _, services := range []int{500, 5000} {
+		b.Run(fmt.Sprint(services), func(b *testing.B) {
+			for b.Loop() {
+				l := New(nil, nil, nil)
+				l.SetTime(time.Unix(1, 0))
+				for i := range 2 * services {
+					scope := Scope{Patterns: []Key{{Realm: "realm1", Match: wamp.Prefix, URI: fmt.Sprintf("com.s%d.", i)}}}
+					election := registry.ServiceKey("realm1", fmt.Sprint("s", i))
+					l.noteHeld(&ScopeState{election: election, scope: scope, encoded: scope.Encode()}, uint64(1+i))
+					if i < services {
+						l.Forget(election)
+					}
+				}
+				l.SetTime(l.now.Add(retiredFor))
+			}
+		})
+	}
+}

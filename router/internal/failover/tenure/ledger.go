@@ -74,9 +74,11 @@ type Ledger struct {
 	// largestTerms maps an election to the largest term in which it is known to have had an active callee.
 	largestTerms map[Key]uint64
 	// heldScopes maps an election to the procedures of its latest holder that this router has seen. retiredScopes holds those
-	// that edits have replaced, oldest first.
+	// that edits have replaced.
 	heldScopes    map[Key]heldScope
-	retiredScopes []heldScope
+	retiredScopes map[retiredKey]heldScope
+	// nextExpiry is the earliest time at which retiredScopes is searched for expired sets.
+	nextExpiry time.Time
 
 	// leases maps an election to its latest lease. serial is the sequence number of this router's last change to any lease.
 	leases map[Key]*lease
@@ -89,11 +91,12 @@ type Ledger struct {
 func New(host Host, table *registry.Table, self *registry.Member) *Ledger {
 	return &Ledger{
 		host: host, table: table, self: self,
-		scopes:       newScopeIndex(),
-		ballots:      map[CandidateID]*ballot{},
-		largestTerms: map[Key]uint64{},
-		heldScopes:   map[Key]heldScope{},
-		leases:       map[Key]*lease{},
+		scopes:        newScopeIndex(),
+		ballots:       map[CandidateID]*ballot{},
+		largestTerms:  map[Key]uint64{},
+		heldScopes:    map[Key]heldScope{},
+		retiredScopes: map[retiredKey]heldScope{},
+		leases:        map[Key]*lease{},
 	}
 }
 
@@ -128,6 +131,6 @@ func (l *Ledger) NoteLargestTerm(election Key, term uint64) {
 // no active callee.
 func (l *Ledger) Forget(election Key) {
 	delete(l.largestTerms, election)
-	l.retire(l.heldScopes[election])
+	l.retire(election, l.heldScopes[election])
 	delete(l.heldScopes, election)
 }

@@ -47,17 +47,6 @@ func (s Scope) Contains(key Key) bool {
 	return named || slices.ContainsFunc(s.Patterns, func(pattern Key) bool { return Selects(pattern, key) })
 }
 
-// overlaps reports whether a procedure can be in both scopes.
-func (s Scope) overlaps(other Scope) bool {
-	overlapsPattern := func(pattern Key) bool {
-		return slices.ContainsFunc(other.Patterns, func(p Key) bool {
-			return p.Realm == pattern.Realm && services.Overlap(asEntry(p), asEntry(pattern))
-		})
-	}
-	return slices.ContainsFunc(s.Procedures, other.Contains) || slices.ContainsFunc(other.Procedures, s.Contains) ||
-		slices.ContainsFunc(s.Patterns, overlapsPattern)
-}
-
 func (s Scope) isEmpty() bool { return len(s.Procedures)+len(s.Patterns) == 0 }
 
 func asEntry(key Key) *v1alpha1.ServiceProcedure {

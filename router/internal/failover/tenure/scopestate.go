@@ -174,13 +174,18 @@ func (all *scopeIndex) acquire(election Key, encoded cbor.ByteString) *ScopeStat
 	}
 	t.overlaps = append(t.overlaps, t)
 	all.byElection[election] = append(all.byElection[election], t)
+	all.addParts(t)
+	return t
+}
+
+// addParts makes search find t by its procedures and patterns.
+func (all *scopeIndex) addParts(t *ScopeState) {
 	for _, p := range t.scope.indexEntries(t) {
 		all.parts.ReplaceOrInsert(p)
 		if p.pattern {
 			all.headLengths[len(p.uriPrefix)]++
 		}
 	}
-	return t
 }
 
 func scopeIn(election Key, encoded cbor.ByteString) Scope {

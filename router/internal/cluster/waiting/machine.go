@@ -54,6 +54,8 @@ type Machine struct {
 	dirty []*Queue
 	// ordered maps a caller and a callee to the waiting calls between them that must stay in order. No list is empty.
 	ordered map[callerCalleeKey]*orderedCalls
+	// availability is the state of the cluster at the last Step that began with calls in ordered.
+	availability clusterAvailability
 	// freeNodes recycles the nodes of the trees in ordered, most of which exist only for a moment.
 	freeNodes *btree.FreeListG[*Call]
 	// services maps the key of a service to the queues of its procedures.
@@ -144,6 +146,7 @@ func (m *Machine) CalleesChanged(key registry.ProcedureKey, at time.Time) {
 // Step sends the calls that can be sent, and removes the queues that are no longer needed. If work is left over, Deadline
 // returns the current time.
 func (m *Machine) Step() {
+	m.pollForFollowers()
 	for m.workLeft = m.MaxCallsPerStep; m.workLeft > 0; m.workLeft-- {
 		m.expireOne()
 		if len(m.dirty) == 0 {

@@ -123,9 +123,7 @@ func (q *Queue) advance() bool {
 	case q.empty() && len(q.blocked) == 0 && !q.tracksUsage():
 		q.m.close(q)
 	case q.onlyAwaitsEarlierCalls():
-		// The queue of the caller's first call polls their common callee, and each call that leaves schedules the next. If all
-		// queues polled, releasing the calls of n procedures would take time in proportion to n squared.
-		q.wakeWithin(RenewalInterval)
+		q.wakeWithin(q.followerInterval())
 	case len(q.blocked) > 0 || q.calls[ForEarlierCall] > 0 || q.deadline.IsZero():
 		q.wakeWithin(PollInterval)
 	}

@@ -30,10 +30,13 @@ func heldPools(size int) load {
 	return l
 }
 
+// releaseWindow is how long a release is measured at either size, so that both get the same number of the recorder's samples.
+const releaseWindow = 15 * time.Second
+
 func hasHeldProcedures(fx *fixture) bool { return fx.heldProcedures > 0 }
 
 // prepareRelease calls all procedures of the service in turn, twice. The operation starts an instance, which gets these calls
-// in their order. The network has the delay of a real one, so that the release takes time, and the polls of its queues count.
+// in their order. The network is slow meanwhile, so that the release takes time, and periodic work for each queue shows.
 func prepareRelease(fx *fixture) func() {
 	var answers []<-chan *wamptest.Message
 	for i := range 2 * fx.heldProcedures {
@@ -41,8 +44,10 @@ func prepareRelease(fx *fixture) func() {
 	}
 	fx.settle()
 	return func() {
-		fx.cluster.Net.SetDelay(200*time.Microsecond, 0)
+		fx.cluster.Net.SetDelay(2*time.Millisecond, 0)
 		defer fx.cluster.Net.SetDelay(hop, 0)
+		end := time.Now().Add(releaseWindow)
+		defer func() { time.Sleep(time.Until(end)) }()
 		instance := fx.cluster.Join(fx.calleeRouter)
 		for i := range fx.heldProcedures {
 			instance.StartRegister(fmt.Sprintf(heldURIFormat, i), nil, func(m *wamptest.Message) { instance.Yield(m) })

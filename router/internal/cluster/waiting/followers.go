@@ -32,7 +32,7 @@ func (m *Machine) pollForFollowers() {
 				state++
 			}
 		}
-		now.members += state * (uint64(member.Hash) | 1)
+		now.members += state * (member.Hash | 1)
 		return true
 	})
 	if now == m.availability {

@@ -32,10 +32,11 @@ var sharedTypes = map[reflect.Type]bool{
 // notCopied are the fields that a copy shares or rebuilds.
 var notCopied = map[string]bool{"logger": true}
 
-// notCompared are the fields that are derived from other fields, or are only statistics.
+// notCompared are the fields that are derived from other fields, are only statistics, or take effect long after a search has ended.
 var notCompared = map[string]bool{
 	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "shared": true,
 	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "callee": true,
+	"expiresAt": true, "nextExpiry": true, // the ledger forgets retired procedures after an hour
 }
 
 // maxRelevantAge holds, for each time field, the age beyond which its value no longer affects the election. The search treats older times as

@@ -74,8 +74,8 @@ func wrongValues(f schematest.Field) []any {
 	return values
 }
 
-// compare checks that wamp-router check and the API server refuse the same files, among those that a router can load. It reports
-// whether the router serves the file with a warning.
+// compare checks that wamp-router check and the API server refuse the same files, among those that a router can load. Files may
+// omit clusterRef, so check must report that in a note. compare reports whether the router serves the file with a warning.
 func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 	t.Helper()
 	docs, err := config.ParseDocuments("file.yaml", file)
@@ -84,7 +84,9 @@ func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 	}
 	ofCheck := errors.Join(docs.RefusedByKubernetes()...)
 	ofServer := server.create(t.Context(), file)
-	if ofCheck == nil && ofServer != nil {
+	notesClusterRef := strings.Contains(strings.Join(docs.Notes, "\n"), "spec.clusterRef: only Kubernetes requires this field")
+	refusesClusterRef := ofServer != nil && ofServer.Error() == "spec.clusterRef: Required value"
+	if ofCheck == nil && ofServer != nil && (!notesClusterRef || !refusesClusterRef) {
 		t.Errorf("%.150s: check accepts what the API server refuses: %.300v", what, ofServer)
 	}
 	if ofCheck != nil && ofServer == nil {

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -87,16 +86,14 @@ type calleeStats struct {
 // pollStats polls the router for the call statistics of the procedures that open pages show, until ctx is done.
 func (p *peer) pollStats(ctx context.Context) {
 	for {
-		pause := statsPollInterval
 		procedures, detailed := p.hub.registrationsToPoll(p)
-		if p.readStats(ctx, procedures, false) != nil || p.readStats(ctx, detailed, true) != nil {
-			pause = time.Minute
-		}
+		p.readStats(ctx, procedures, false)
+		p.readStats(ctx, detailed, true)
 		select {
 		case <-ctx.Done():
 			return
 		case <-p.statsWake:
-		case <-time.After(pause):
+		case <-time.After(statsPollInterval):
 		}
 	}
 }
@@ -174,26 +171,19 @@ func (h *hub) offScreenStats(s *visibleContent) []procedureStats {
 	return slices.DeleteFunc(h.statsOf(h.offScreenProcedures(s), false), func(f procedureStats) bool { return f.Calls == 0 && f.Waiting == 0 })
 }
 
-// readStats fetches and stores the call statistics of registrations, in batches. It returns an error only if the router
-// responds with an HTTP error status.
-func (p *peer) readStats(ctx context.Context, registrations []string, callees bool) error {
+// readStats fetches and stores the call statistics of registrations, in batches.
+func (p *peer) readStats(ctx context.Context, registrations []string, callees bool) {
 	for batch := range slices.Chunk(registrations, v1alpha1.MaxRouterActivity) {
-		if err := p.readStatsBatch(ctx, batch, callees); err != nil {
-			return err
-		}
+		p.readStatsBatch(ctx, batch, callees)
 	}
-	return nil
 }
 
-func (p *peer) readStatsBatch(ctx context.Context, registrations []string, callees bool) error {
+func (p *peer) readStatsBatch(ctx context.Context, registrations []string, callees bool) {
 	path := "/v1/figures?registrations=" + strings.Join(registrations, ",")
 	if callees {
 		path += "&callees=true"
 	}
 	got, err := fetch[v1alpha1.RouterFigures](ctx, p, path)
-	if _, ok := errors.AsType[*view.StatusError](err); ok {
-		return err
-	}
 	p.hub.mu.Lock()
 	defer p.hub.mu.Unlock()
 	if err == nil && ctx.Err() == nil && p.connected {
@@ -202,7 +192,6 @@ func (p *peer) readStatsBatch(ctx context.Context, registrations []string, calle
 			page.statsChanged = true
 		}
 	}
-	return nil
 }
 
 // addSamples appends the counters that the router has reported to each procedure's window of samples.

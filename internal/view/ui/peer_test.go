@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
 // fiveRouters is a cluster whose routers stay listed when they cannot be reached.
@@ -25,6 +26,8 @@ type fiveRouters struct {
 	// session is the session id that newly opened streams report for the callee of the procedure orders.
 	session uint64
 	streams map[string]*io.PipeWriter
+	// refusedStats counts the requests for call statistics, which all get the status 502.
+	refusedStats int
 }
 
 func (*fiveRouters) CommandLine(string) []string { return nil }
@@ -42,6 +45,10 @@ func (f *fiveRouters) Look(context.Context) (*Cluster, error) {
 func (f *fiveRouters) get(ctx context.Context, name, path string) (*http.Response, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if strings.HasPrefix(path, "/v1/figures") {
+		f.refusedStats++
+		return &http.Response{StatusCode: http.StatusBadGateway, Body: http.NoBody}, nil
+	}
 	if slices.Contains(f.down, name) || !strings.HasPrefix(path, "/v1/state") {
 		return nil, errors.New("connection refused")
 	}
@@ -121,4 +128,22 @@ func TestUnreachableRoutersLeaveTheFullStreamsToOthers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRefusedCallStatisticsAreRequestedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &fiveRouters{session: 1, streams: map[string]*io.PipeWriter{}}
+		h := newHub(source)
+		defer h.close()
+		h.addPage(newPage("1"))
+		h.setVisibleContent("1", visibleContent{Procedures: []view.ProcedureKey{orders}})
+		const polls = 10
+		time.Sleep(polls * statsPollInterval)
+
+		source.mu.Lock()
+		defer source.mu.Unlock()
+		if want := 5 * (polls - 1); source.refusedStats < want {
+			t.Errorf("five routers got %d requests in %d intervals, want at least %d", source.refusedStats, polls, want)
+		}
+	})
 }

@@ -165,3 +165,19 @@ func TestCertificateFromAPipeServesEveryConnection(t *testing.T) {
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	exits(t, 0, "bench --duration 1ms --ca-file "+pipeWith(t, string(authority)))
 }
+
+func TestSecretInPlaceOfItsFileIsNotShown(t *testing.T) {
+	t.Setenv("WAMP_ADDRESS", start(t))
+	for _, command := range []string{
+		"sessions --realm closed --authid alice --method ticket --secret-file hush",
+		"sessions --authid alice --method wampcra --secret-file hush/hush==",
+		"sessions --cert-file " + os.DevNull + " --key-file hush",
+		"status --admin-token-file hush",
+		"context set shop --authid alice --method scram --secret-file hush",
+	} {
+		code, out, said := execute(t, "", strings.Fields(command)...)
+		if code == 0 || strings.Contains(out+said, "hush") || !strings.Contains(said, "the file below ") {
+			t.Errorf("wamp %s: exit code %d, %s; want an error with the folder, and without the value", command, code, said)
+		}
+	}
+}

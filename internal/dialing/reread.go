@@ -1,8 +1,11 @@
 package dialing
 
 import (
+	"errors"
+	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 )
@@ -13,9 +16,33 @@ import (
 // the whole process.
 var pipeContents sync.Map
 
-// RereadFile is like os.ReadFile, for a file that is read again at each log-in. For a drained pipe, such as a shell's <(command),
-// it returns the previous content.
+// FindSecretFile returns an error if there is no file at path. The secret itself may have been written in place of its path, so
+// the error shows only the part of path that exists.
+func FindSecretFile(path string) error {
+	_, err := os.Lstat(path)
+	missing, isMissing := errors.AsType[*os.PathError](err)
+	if !isMissing {
+		return nil
+	}
+	folder := path
+	for err != nil && folder != filepath.Dir(folder) {
+		folder = filepath.Dir(folder)
+		_, err = os.Lstat(folder)
+	}
+	return fmt.Errorf("the file below %s cannot be read: %w (its name is not shown, since it could be the secret)", folder, missing.Err)
+}
+
+// RereadFile is like os.ReadFile, for a secret's file that is read again at each log-in. For a drained pipe, such as a shell's
+// <(command), it returns the previous content. Its errors do not name a missing file; see FindSecretFile.
 func RereadFile(file string) ([]byte, error) {
+	if err := FindSecretFile(file); err != nil {
+		return nil, err
+	}
+	return rereadPublicFile(file)
+}
+
+// rereadPublicFile is like RereadFile, but its errors name the file.
+func rereadPublicFile(file string) ([]byte, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err

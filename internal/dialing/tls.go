@@ -17,6 +17,9 @@ func Certificate(certFile, keyFile string) (func() *tls.Certificate, error) {
 		if err != nil {
 			return nil, err
 		}
+		if err := FindSecretFile(keyFile); err != nil {
+			return nil, err
+		}
 		key, err := readPEM(keyFile)
 		if err != nil {
 			return nil, err
@@ -28,7 +31,7 @@ func Certificate(certFile, keyFile string) (func() *tls.Certificate, error) {
 
 // readPEM reads a file without its byte order mark, which would hide the first block.
 func readPEM(file string) ([]byte, error) {
-	text, err := RereadFile(file)
+	text, err := rereadPublicFile(file)
 	return []byte(TrimBOM(string(text))), err
 }
 

@@ -210,9 +210,7 @@ func (b *Broker) Testament(content []byte) {
 		by.askedUpTo = max(by.askedUpTo, b.newestPublisher(e.Topic, by.authIDHash))
 		e.Options = by.addTo(e.Options)
 	}
-	if e.Stamp > 0 { // a testament from a router of another version has no Stamp
-		e.Stamp = b.testamentTimestamp(e)
-	}
+	e.Stamp = b.testamentTimestamp(e)
 	_, repeated := b.deliverKeepingNewerRetained(e, &o, nil)
 	b.recentPublishers.mu.Unlock()
 	b.export(e, o.audience)

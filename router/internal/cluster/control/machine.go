@@ -120,6 +120,8 @@ type Machine struct {
 	lastMajorityAt   time.Time             // when a majority of the routers last confirmed this router's heartbeats or probes
 	// linkMissingSince is the time since which other members have had a link to a member that this one cannot reach.
 	linkMissingSince time.Time
+	// unseenLeasesEndAt is when the routers that this one does not count as live have certainly lost their majority.
+	unseenLeasesEndAt time.Time
 	// rejoining is true from the time when this router lacks a majority until it has exchanged lists with a majority, and with all
 	// routers that its peers reach. rejoinProbe is the number of the probe that their links must have answered, or be younger than.
 	rejoining     bool

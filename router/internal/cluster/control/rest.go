@@ -24,7 +24,8 @@ func (m *Machine) MayRest(until time.Time) bool {
 // ownsItsSlots reports whether this router has all slots that it should own, and keeps its majority until the given time.
 func (m *Machine) ownsItsSlots(until time.Time) bool {
 	return m.currentSlotClaim == nil && !m.slotsChanged && m.ownershipCheck == nil && m.orphanedSlots.slots.Empty() &&
-		m.linkMissingSince.IsZero() && m.minoritySince.IsZero() && !m.rejoining && m.Table.HasLease(until)
+		m.linkMissingSince.IsZero() && !m.Now.Before(m.unseenLeasesEndAt) && m.minoritySince.IsZero() && !m.rejoining &&
+		m.Table.HasLease(until)
 }
 
 // hasOpenRequests reports whether a request of a client or of another router, or a change of the registry, is unfinished.

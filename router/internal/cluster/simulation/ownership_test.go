@@ -123,3 +123,55 @@ func TestRouterKeepsChoosingAProceduresCalleesIfTheRouterAboutToReplaceItCrashes
 		t.Errorf("the slot is promised to %s in epoch %d, want %s in epoch %d", promise.Owner.Load().ID, promise.Promised.Load(), w.n.id, epoch)
 	}
 }
+
+// A router that was cut off has counted all others as gone, so its claims wait for none of them. When it returns, an owner that it
+// does not reach may just have lost its last link without noticing, and still deals.
+func TestReturningRouterAwaitsTheLeaseOfAnOwnerThatItDoesNotReach(t *testing.T) {
+	t.Parallel()
+	for name, returnsFirst := range map[string]bool{"the owner is lost after the return": true, "the owner is lost before the return": false} {
+		t.Run(name, func(t *testing.T) {
+			w := watchSlot(3)
+			s := w.net
+			owner, witness, returning := s.nodes[0], s.nodes[1], s.nodes[2]
+			dropPackets := func(a, b *simNode, causes int) {
+				s.addPacketDrops(a, b, causes)
+				s.addPacketDrops(b, a, causes)
+				s.updateLinks()
+			}
+			reconnect := func() {
+				dropPackets(returning, witness, -1)
+				s.connect(returning, witness, nil)
+				w.run(10 * time.Millisecond)
+			}
+			dropPackets(returning, owner, 1)
+			dropPackets(returning, witness, 1)
+			w.run(5 * time.Second)
+			if returnsFirst {
+				reconnect()
+			}
+			owner.keepBusy(500*time.Millisecond, busyWithHeartbeats)
+			s.sever(owner, witness)
+			dropPackets(owner, witness, 1)
+			w.run(10 * time.Millisecond)
+			if !returnsFirst {
+				reconnect()
+			}
+			// The watched slot must be one that the returning router takes over.
+			returning.m.CandidateSlots.Each(func(slot registry.SlotID) {
+				if owner.m.CandidateSlots.Has(slot) {
+					w.slot = slot
+				}
+			})
+			if !w.actsAsOwner(owner) {
+				t.Fatal("the owner has stopped dealing, want it to rely on its lease")
+			}
+			w.run(3 * time.Second)
+			if w.both > 0 {
+				t.Errorf("%d samples show two acting owners, want 0", w.both)
+			}
+			if !w.actsAsOwner(returning) {
+				t.Error("the returning router has not taken over")
+			}
+		})
+	}
+}

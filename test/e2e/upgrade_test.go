@@ -43,7 +43,7 @@ type upgraded struct {
 	*testCluster
 	// previousOperator and previousRouter are the images of the previous version.
 	previousOperator, previousRouter string
-	// resources records the identity and spec of each custom resource before the first upgrade.
+	// resources records the custom resources and Secrets before the first upgrade.
 	resources string
 	// fromValues records the objects that the Helm values configure, before the first upgrade.
 	fromValues string
@@ -247,8 +247,8 @@ func (u *upgraded) rollback(t *testing.T, ctx context.Context, revision ...strin
 	must.Succeed(t, err)
 }
 
-// resourcesKept checks that the custom resources, and the objects that the Helm values configure, are unchanged since the
-// first installation.
+// resourcesKept checks that the custom resources, the Secrets, and the objects that the Helm values configure, are unchanged
+// since the first installation.
 func (u *upgraded) resourcesKept(t *testing.T, ctx context.Context) {
 	t.Helper()
 	now := u.stored(t, ctx)
@@ -261,11 +261,15 @@ func (u *upgraded) resourcesKept(t *testing.T, ctx context.Context) {
 	}
 }
 
-// stored returns the identity and the spec of each resource in the namespace.
+// stored returns the identity and the content of each custom resource and Secret in the namespace. It omits the routers'
+// credentials, which each release derives from the other Secrets in its own way.
 func (s *testCluster) stored(t *testing.T, ctx context.Context) string {
 	t.Helper()
-	return s.kubectl(t, ctx, "get", "wampclusters,wamprealms,wampprocedures,wampservices", "-o",
+	resources := s.kubectl(t, ctx, "get", "wampclusters,wamprealms,wampprocedures,wampservices", "-o",
 		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.metadata.generation} {.spec}{"\n"}{end}`)
+	secrets := s.kubectl(t, ctx, "get", "secrets", "--field-selector=metadata.name!="+s.cluster+"-credentials", "-o",
+		`jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.data}{"\n"}{end}`)
+	return resources + "\n" + secrets
 }
 
 // helm installs a chart, or upgrades to it, with these values and no others.

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,6 +54,21 @@ func TestConfigFromEnv(t *testing.T) {
 	}
 	if cfg.Login == nil || cfg.TLS.ServerName != "router" || cfg.SilenceTimeout != 4*time.Second || cfg.RedialAfter != 250*time.Millisecond {
 		t.Errorf("ConfigFromEnv() = %+v, want a login, the server name router, SilenceTimeout 4s and RedialAfter 250ms", cfg)
+	}
+}
+
+func TestSecretInPlaceOfItsFileIsNotShown(t *testing.T) {
+	for _, settings := range []string{
+		"WAMP_TICKET_FILE=sesame",
+		"WAMP_SECRET_FILE=sesame WAMP_AUTHMETHOD=wampcra",
+		"WAMP_KEY_FILE=sesame WAMP_CERT_FILE=FILE",
+	} {
+		setEnvironment(t, strings.Fields(settings)...)
+		name, _, _ := strings.Cut(settings, "=")
+		_, err := client.ConfigFromEnv()
+		if !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), name) || strings.Contains(err.Error(), "sesame") {
+			t.Errorf("%s: got error %v, want one for a missing file that names %s, and not its value", settings, err, name)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ const { mkdtempSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const path = require('node:path');
 const { test } = require('node:test');
+const { inspect } = require('node:util');
 const { attemptOrder } = require('../lib/route');
 const { readSettings } = require('../lib/settings');
 
@@ -14,6 +15,17 @@ test('a secret that is not UTF-8 is refused, and not altered', (t) => {
   for (const bytes of [Buffer.from('clé', 'latin1'), Buffer.from('\ufeffkey', 'utf16le')]) {
     writeFileSync(file, bytes);
     assert.throws(() => readSettings({}, { WAMP_TICKET_FILE: file }), /is not UTF-8 text/);
+  }
+});
+
+test('a secret in place of its file is not shown', () => {
+  for (const [name, value, others] of [
+    ['WAMP_TICKET_FILE', 'sesame', {}],
+    ['WAMP_SECRET_FILE', 'sesame'.repeat(500), { WAMP_AUTHMETHOD: 'wampcra' }],
+    ['WAMP_KEY_FILE', 'sesame', { WAMP_CERT_FILE: __filename }],
+  ]) {
+    const isDiscreet = (error) => error.message.startsWith(name) && !inspect(error).includes('sesame');
+    assert.throws(() => readSettings({}, { [name]: value, ...others }), isDiscreet, name);
   }
 });
 

@@ -2,8 +2,10 @@
 
 import importlib.util
 import tempfile
+import traceback
 import unittest
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 from wamp_service import Service
@@ -27,6 +29,21 @@ class PasswordTest(RouterTest):
         for start in "htp://ann:sesame", "ann:sesame", *(f"ws://ann:sesame{mark}sesame" for mark in "#/, "):
             with self.subTest(start), self.assertRaisesRegex(ValueError, r"'(\w+://)?ann:xxxxx@host' is not"):
                 Service(f"{start}@host")
+
+
+class MissingFileTest(unittest.TestCase):
+    def test_secret_in_place_of_its_file_is_not_shown(self) -> None:
+        secret = "sesame"
+        cases: dict[str, dict[str, Any]] = {
+            "WAMP_TICKET_FILE": {"ticket_file": secret},
+            "WAMP_SECRET_FILE": {"secret_file": secret * 500, "authmethod": "wampcra"},
+            "WAMP_KEY_FILE": {"cert_file": __file__, "key_file": secret},
+        }
+        for name, options in cases.items():
+            with self.subTest(name):
+                with self.assertRaisesRegex(ValueError, name) as caught:
+                    Service(**options)
+                self.assertNotIn(secret, "".join(traceback.format_exception(caught.exception)))
 
 
 class EncodingTest(unittest.TestCase):

@@ -1,7 +1,6 @@
 // Reads the files that settings name.
 'use strict';
 const { readFileSync } = require('node:fs');
-const { text } = require('../errors');
 
 /**
  * @param {string} name the setting, for the error
@@ -10,8 +9,9 @@ const { text } = require('../errors');
 function read(name, file) {
   try {
     return file ? readFileSync(file) : undefined;
-  } catch (error) {
-    throw new TypeError(`${name}: ${text(error)}`, { cause: error });
+  } catch (/** @type {any} */ error) {
+    // eslint-disable-next-line preserve-caught-error -- the cause quotes the value
+    throw new TypeError(`${name}: cannot read the file: ${error.code} (the value is not shown, since it could be the secret)`);
   }
 }
 

@@ -5,10 +5,10 @@ import "github.com/wamp-operator/wamp-operator/router/internal/gossip/member"
 // With partitionPolicy Majority, a router without links is gone only after LeaseExpiry, and all calls of its rotations would wait
 // that long. Broken links alone do not allow a faster take-over: a router that has not noticed them still gives turns to its own
 // callees, beside the new owner. So its slots move early only if its host reports that the process has exited, in a way that a
-// firewall's resets do not; see link.Mesh.HasExited.
+// firewall's resets and the exit of a proxy do not; see link.Mesh.HasExited.
 //
-// The exit of a proxy in front of the router looks the same. But that router sees its links break too, and gives up its slots; see
-// Machine.LinkDown. All that needs exclusion, such as the registration of a single procedure, still waits until the router is gone.
+// Only a proxy that keeps even the source port looks the same. But the router behind it sees its links break too, and gives up its slots;
+// see Machine.LinkDown. All that needs exclusion, such as the registration of a single procedure, still waits until the router is gone.
 
 // requestExitCheck asks the Machine's caller once whether p has exited, when no router has had a link to p for GoneAfter.
 func (m *Machine) requestExitCheck(p *Peer) {

@@ -71,6 +71,8 @@ type helloReply struct {
 	Protocol int `cbor:"2,keyasint,omitempty"`
 	// Padding is filler that tests whether the network path carries large packets.
 	Padding []byte `cbor:"4,keyasint,omitempty"`
+	// Source is the address from which a lifeline has arrived.
+	Source string `cbor:"5,keyasint,omitempty"`
 }
 
 func writeHandshake(s *stream, v any) error {
@@ -147,5 +149,6 @@ func (s *stream) exchangeHello(h paddedHello) error {
 	}
 	s.protocol = w.Protocol
 	s.peerPadding = len(w.Padding)
+	s.endToEnd = w.Source == s.conn.LocalAddr().String()
 	return s.conn.SetDeadline(time.Time{})
 }

@@ -16,6 +16,8 @@ import (
 // kernel closes the sockets of an exited process does. But the kernel sends a reset instead if a socket has unread data, as those
 // of a busy link often have. So each router keeps a lifeline to each linked router: a connection that carries nothing after its
 // handshake, and that the dialed router never closes first while it runs.
+//
+// Behind a proxy, the FIN and the port would be the proxy's. So a lifeline counts only if it arrives from the address that has opened it.
 
 // lifeline is one attempt to open and hold a lifeline.
 type lifeline struct {
@@ -25,8 +27,7 @@ type lifeline struct {
 }
 
 // HasExited reports whether the process of a member whose link has just broken has exited: its lifeline was closed, and its port
-// refuses connections. A proxy in between can close a lifeline too, but goes on accepting connections. HasExited blocks for at
-// most twice DialWait.
+// refuses connections. HasExited blocks for at most twice DialWait.
 func (m *Mesh) HasExited(id member.ID) bool {
 	m.mu.Lock()
 	l := m.watched[id]
@@ -78,7 +79,7 @@ func (m *Mesh) watch(ctx context.Context, l *Link) {
 
 func newLifeline() *lifeline { return &lifeline{ended: make(chan struct{})} }
 
-// holdLifeline opens a lifeline to a member, and waits until it or ctx ends. It reports whether the other side has closed it.
+// holdLifeline opens a lifeline to a member, and waits until it or ctx ends. It reports whether that member has closed it.
 func (m *Mesh) holdLifeline(ctx context.Context, id member.ID) bool {
 	addr := m.Address(id)
 	if addr == "" {
@@ -92,7 +93,7 @@ func (m *Mesh) holdLifeline(ctx context.Context, id member.ID) bool {
 		m.logger.Debug("cannot open a lifeline to router", "member", id, "error", err)
 		return false
 	}
-	return errors.Is(s.awaitEnd(ctx), io.EOF)
+	return errors.Is(s.awaitEnd(ctx), io.EOF) && s.endToEnd
 }
 
 // awaitEnd reads from a lifeline until it or ctx ends. It closes the connection, and returns the error of the read.

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
@@ -19,6 +20,8 @@ type watchedRouter struct {
 	listener net.Listener
 	mesh     *Mesh
 	link     *Link
+	// proxy, if set, is the address from which connections seem to arrive.
+	proxy string
 }
 
 func newWatchedRouter(t *testing.T, config *tls.Config, protocol int) *watchedRouter {
@@ -58,7 +61,7 @@ func (r *watchedRouter) acceptLifeline() *net.TCPConn {
 	}
 	s := newStream(conn, maxControl)
 	must.Succeed(r.t, readHandshake(s, &paddedHello{}))
-	must.Succeed(r.t, s.accept(helloReply{Protocol: member.LifelineProtocol}))
+	must.Succeed(r.t, s.accept(helloReply{Protocol: member.LifelineProtocol, Source: cmp.Or(r.proxy, bare.RemoteAddr().String())}))
 	return bare.(*net.TCPConn)
 }
 
@@ -93,6 +96,11 @@ func TestMemberHasExitedOnlyIfItsLifelineAndItsPortAreClosed(t *testing.T) {
 		}, false},
 		"a firewall refuses connections, and leaves the idle one alone": {func(r *watchedRouter) {
 			r.acceptLifeline()
+			_ = r.listener.Close()
+		}, false},
+		"a proxy in front of the router exits": {func(r *watchedRouter) {
+			r.proxy = "127.0.0.1:1"
+			_ = r.acceptLifeline().Close()
 			_ = r.listener.Close()
 		}, false},
 		"a proxy closes the lifeline": {func(r *watchedRouter) { _ = r.acceptLifeline().Close() }, false},

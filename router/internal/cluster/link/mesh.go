@@ -256,6 +256,7 @@ func (m *Mesh) handshake(conn net.Conn) error {
 		return m.relay(s, &h, welcome, refuse)
 	}
 	if h.Lifeline {
+		welcome.Source = conn.RemoteAddr().String()
 		if err := s.accept(welcome); err != nil {
 			return err
 		}

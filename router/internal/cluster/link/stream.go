@@ -61,7 +61,9 @@ type stream struct {
 	protocol int // the version that was agreed in the handshake
 	// peerPadding is the number of filler bytes in the other side's handshake reply, which test the path for large packets.
 	peerPadding int
-	connSwitch  connSwitch
+	// endToEnd is true if this side has dialed a lifeline, and the other router sees the same source address.
+	endToEnd   bool
+	connSwitch connSwitch
 }
 
 func newStream(conn net.Conn, limit uint32) *stream {

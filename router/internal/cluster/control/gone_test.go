@@ -8,6 +8,34 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 )
 
+// A router that returns hears of a loss from one peer, while another has not listed its links yet.
+func TestLostRouterKeepsItsLeaseFromTheLatestReportedLoss(t *testing.T) {
+	t.Parallel()
+	m := &Machine{}
+	m.Now = time.Unix(1000, 0)
+	m.Self = registry.NewMember("self", "self")
+	m.Table = registry.New()
+	m.Table.Quorum.Store(5)
+	lost := m.AddPeer("lost", "lost")
+	lost.linkCount = 1
+	silent := m.AddPeer("silent", "silent")
+	silent.Linked = true
+	silent.state = Ready
+	witness := m.AddPeer("witness", "witness")
+	witness.Linked = true
+	witness.greeted = true
+
+	m.Now = m.Now.Add(LeaseExpiry)
+	m.onLinkChange(witness, &linkChange{Member: lost.ID, Lost: true})
+	if m.hasLostMajority(lost) {
+		t.Error("hasLostMajority = true right after the report, want false")
+	}
+	m.Now = m.Now.Add(LeaseExpiry)
+	if !m.hasLostMajority(lost) {
+		t.Error("hasLostMajority = false after LeaseExpiry, want true")
+	}
+}
+
 // A lost router's lease must be honored if more routers run than the configured size. With a size of three, the lost
 // router and a fourth router that has not stopped yet may form a second majority.
 func TestLostRouterKeepsItsLeaseThroughASurplusRouter(t *testing.T) {

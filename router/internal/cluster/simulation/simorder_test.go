@@ -40,6 +40,16 @@ func TestSimulationOfSteadyCallersKeepsTheirOrderUnderFaults(t *testing.T) {
 	})
 }
 
+// In this seed, a paused router regains its links. The calls of an undeclared procedure find their callee in doubt for longer than
+// those of the service, and that doubt ends just before a credit for the service arrives.
+func TestCallsInDoubtAreNotOvertakenOnTheCreditOfAnotherProcedure(t *testing.T) {
+	t.Parallel()
+	w := runSteadyCallers(t, 9000142)
+	if w.net.failed != nil {
+		t.Error(w.describeFailure())
+	}
+}
+
 func runSteadyCallers(t *testing.T, seed uint64, options ...simOption) *simCluster {
 	w := newSimCluster(seed, slices.Concat([]simOption{withSteadyCallees}, options)...)
 	w.inBubble(t, func() {

@@ -17,7 +17,8 @@ type clusterAvailability struct {
 	members             uint64 // a hash of the states of all routers
 }
 
-// pollForFollowers schedules all followers if the availability of routers or callees has changed.
+// pollForFollowers schedules all followers if the availability of routers or callees has changed. It also schedules the queues
+// whose callees were unreachable, since a follower's call could otherwise overtake theirs before their next poll.
 func (m *Machine) pollForFollowers() {
 	if len(m.ordered) == 0 {
 		return
@@ -40,7 +41,7 @@ func (m *Machine) pollForFollowers() {
 	}
 	m.availability = now
 	for q := range m.Queues() {
-		if q.onlyAwaitsEarlierCalls() {
+		if q.onlyAwaitsEarlierCalls() || q.foundUnreachable {
 			q.markDirty()
 		}
 	}

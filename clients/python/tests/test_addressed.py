@@ -70,6 +70,7 @@ class AddressedTest(RouterTest):
     async def test_time_of_the_list_counts_for_the_timeout(self) -> None:
         peer = await self.join(x_addressed_calls=True)
         call = asyncio.create_task(self.service.call_all("com.p", timeout=600))
+        await asyncio.sleep(0)  # the task starts, and its timeout with it
         await asyncio.sleep(0.05)
         await list_workers(peer, WORKERS[:1])
         part = await peer.expect_call("com.p")

@@ -67,10 +67,16 @@ bench-register: clients-tools tested-programs
 # The port of the router that bench-register starts.
 BENCH_PORT ?= 18080
 
-.PHONY: test-clients
-test-clients: clients-tools ## Run the unit tests of the Python and JavaScript packages; with LEVEL=long on more Pythons. Needs npm, and micromamba or conda
+# Python's tests take minutes, so each interpreter has a target, which make -j runs beside the other.
+.PHONY: unittest-oldest unittest-newest
+unittest-oldest: clients-tools
 	cd clients/python && '$(OLDEST_PYTHON)' -B -m unittest
+
+unittest-newest: clients-tools
 	cd clients/python && $(CLIENTS_ENV)/bin/python -B -m unittest
+
+.PHONY: test-clients
+test-clients: unittest-oldest unittest-newest ## Run the unit tests of the Python and JavaScript packages; with LEVEL=long on more Pythons. Needs npm, and micromamba or conda
 	cd examples/shop/orders && LEDGER=:memory: PYTHONPATH=$(ROOT)/clients/python $(CLIENTS_ENV)/bin/python -B -m unittest
 	node --test --test-reporter=dot clients/javascript/test/*.test.js
 	@rm -rf examples/shop/front/node_modules/wamp-service # an outdated copy

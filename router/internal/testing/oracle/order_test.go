@@ -17,6 +17,8 @@ func (r *run) mayStillWait(earlier, later *call) bool {
 		return true // a stopping router pauses its callees, and returns the calls that are on their way to them
 	case r.hadOtherCallee(inv, between), r.hadOtherCallee(overtaking, between):
 		return true // a call that may go to several callees is ordered only with the calls of its procedure
+	case r.awaitsRotation(earlier, between) && later.needsRotation() && later.procedure != earlier.procedure:
+		return true // the rotations of a killed router move to different routers, each at its own time
 	case r.awaitsRotation(earlier, between) && (overtaking.life.from-later.life.from < transit || between.to-between.from > transit):
 		return true // the later call has not waited, or was released well before
 	case earlier.procedure.failover: // the callee is elected after REGISTERED

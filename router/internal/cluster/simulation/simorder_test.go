@@ -40,13 +40,17 @@ func TestSimulationOfSteadyCallersKeepsTheirOrderUnderFaults(t *testing.T) {
 	})
 }
 
-// In this seed, a paused router regains its links. The calls of an undeclared procedure find their callee in doubt for longer than
-// those of the service, and that doubt ends just before a credit for the service arrives.
-func TestCallsInDoubtAreNotOvertakenOnTheCreditOfAnotherProcedure(t *testing.T) {
+// These seeds have rare coincidences, in which the queues of one caller notice a change at different times.
+func TestWaitingCallsKeepTheirOrderWhenARouterIsLostOrReturns(t *testing.T) {
 	t.Parallel()
-	w := runSteadyCallers(t, 9000142)
-	if w.net.failed != nil {
-		t.Error(w.describeFailure())
+	for name, seed := range map[string]uint64{
+		"the doubt about a callee ends just before a credit for another procedure arrives": 9000142,
+		"calls of two procedures wait for a busy callee, and move to its standby":          9100649,
+	} {
+		w := runSteadyCallers(t, seed)
+		if w.net.failed != nil {
+			t.Errorf("%s: %s", name, w.describeFailure())
+		}
 	}
 }
 

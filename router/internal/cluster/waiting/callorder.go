@@ -144,6 +144,10 @@ func (q *Queue) refreshOrderedCalls() {
 		}
 	}
 	for _, c := range chained {
+		former := c.orderedKey
 		q.m.trackOrder(c, q.calleeForOrdering(c))
+		if c.orderedKey != former { // the other queues have yet to move their calls, so c must be released together with them
+			q.markHeld(c)
+		}
 	}
 }

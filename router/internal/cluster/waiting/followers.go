@@ -17,8 +17,8 @@ type clusterAvailability struct {
 	members             uint64 // a hash of the states of all routers
 }
 
-// pollForFollowers schedules all followers if the availability of routers or callees has changed. It also schedules the queues
-// whose callees were unreachable, since a follower's call could otherwise overtake theirs before their next poll.
+// pollForFollowers schedules all queues if the availability of routers or callees has changed. That includes those that poll by
+// themselves, since the calls of another queue could overtake theirs before their next poll.
 func (m *Machine) pollForFollowers() {
 	if len(m.ordered) == 0 {
 		return
@@ -41,9 +41,7 @@ func (m *Machine) pollForFollowers() {
 	}
 	m.availability = now
 	for q := range m.Queues() {
-		if q.onlyAwaitsEarlierCalls() || q.foundUnreachable {
-			q.markDirty()
-		}
+		q.markDirty()
 	}
 }
 

@@ -87,6 +87,10 @@ func measureOverloads(ctx context.Context, balancers []*balancer) (err error) {
 		if err := b.start(ctx, dir, &pools[i]); err != nil {
 			return fmt.Errorf("%s: %w", b.name, err)
 		}
+		// Failed calls are results under load, so they would hide a pool that does not work at all.
+		if err := pools[i].call(0); err != nil {
+			return fmt.Errorf("%s: the first call failed: %w", b.name, err)
+		}
 	}
 	for _, load := range overloads {
 		var wg sync.WaitGroup

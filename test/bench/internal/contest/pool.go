@@ -108,8 +108,12 @@ func (cfg Config) behindRouters(policy, more string) func(context.Context, strin
 // behindHAProxy serves the workers of a pool over HTTP, with the same limits as behind the routers.
 func behindHAProxy(ctx context.Context, dir string, p *pool) error {
 	var servers strings.Builder
+	body := wire.Payload{Size: 16}.JSON()
 	for i := range p.workers {
-		server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { p.workers[i].work(ctx) }))
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			p.workers[i].work(ctx)
+			_, _ = w.Write(body) // post expects an echo
+		}))
 		p.onStop(server.Close)
 		fmt.Fprintf(&servers, "  server worker%d %s maxconn 1\n", i, server.Listener.Addr())
 	}
@@ -140,7 +144,6 @@ listen pool
 	p.onStop(proxy.Stop)
 	c := &http.Client{Timeout: poolTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}
 	p.onStop(c.CloseIdleConnections)
-	body := wire.Payload{Size: 16}.JSON()
 	p.call = func(int) error { return post(ctx, c, "http://"+address+"/", body) }
 	return nil
 }

@@ -81,10 +81,12 @@ func (m *Machine) applyKeptState(c *candidate) {
 	m.keepers.markDue(c.entry.Session)
 	holder := c.list.Holder()
 	c.next.Phase = c.publishedPhase()
-	c.next.KeepsState = m.keeperOf(c) != nil
-	c.next.KeepsEvents = c.next.KeepsState && holder != nil && holder.Standing().Heir == c.entry.Stamp
+	k := m.keeperOf(c)
+	// An instance that is reconnecting has no session, but still has its state.
+	c.next.KeepsState = k != nil || (c.next.Away && c.next.KeepsState)
+	c.next.KeepsEvents = k != nil && holder != nil && holder.Standing().Heir == c.entry.Stamp
 	if c.next.KeepsEvents {
-		m.keeperOf(c).inherits = true
+		k.inherits = true
 		m.pollAfter(c, pollInterval) // a standby is not evaluated when the holder names another heir
 	}
 }

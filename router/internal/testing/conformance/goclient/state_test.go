@@ -164,6 +164,31 @@ func TestStateStaysThroughARouterRestart(t *testing.T) {
 	})
 }
 
+// The instance cannot save while it has no session, so a switchover would lose its state.
+func TestSwitchoverIsRefusedWhileTheInstanceWithStateReconnects(t *testing.T) {
+	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
+		s := newCounters(t, c)
+		s.start("one", 0)
+		s.expect("one loads")
+		s.start("two", 1)
+		admin := dial(t, virtual(c, 2))
+		left := make(chan struct{}, 10)
+		if _, err := admin.Subscribe(t.Context(), "wamp.session.on_leave", func(*client.Event) { left <- struct{}{} }); err != nil {
+			t.Fatal(err)
+		}
+		s.expect()
+		var restarting sync.WaitGroup
+		defer restarting.Wait()
+		restarting.Go(func() { c.Restart(0) })
+		<-left
+		time.Sleep(300 * time.Millisecond)
+		_, err := admin.Call(t.Context(), "wamp.registration.switchover", client.Kwargs{"service": "billing", "to": "two"})
+		if err == nil || !strings.Contains(err.Error(), "is changing; try again") {
+			t.Errorf("switchover = %v, want it refused until the instance has returned", err)
+		}
+	})
+}
+
 func TestStateIsSavedBeforeTheOnlyRouterStops(t *testing.T) {
 	config := billing
 	config.Replicas = 1

@@ -52,6 +52,11 @@ func finishing(v *registry.CalleeList, e *registry.Entry) bool {
 	return !e.Left() && (v.Tenure(e).Phase == registry.Finishing || e.Standing().Paused)
 }
 
+// servesWhileFinishing reports whether the callee e is finishing, and has the state to run the calls that its open ones depend on.
+func servesWhileFinishing(v *registry.CalleeList, e *registry.Entry) bool {
+	return finishing(v, e) && !v.Tenure(e).AwaitsLoad
+}
+
 // Admitted reports whether the callee may get the call now. If the procedure elects an active callee, it also returns the
 // election term. The callee must call it under the mutex that guards its open invocations, so that no invocation begins
 // after a handover has found the callee idle. Admitted itself takes no lock.
@@ -71,7 +76,7 @@ func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok boo
 	}
 	v := p.Callees()
 	e := v.Find(func(e *registry.Entry) bool { return e.Handle != nil && e.Session == session })
-	if e == nil || !finishing(v, e) {
+	if e == nil || !servesWhileFinishing(v, e) {
 		return 0, false
 	}
 	return d.calls.table.TermOf(v, e, d.calls.clock.Now)
@@ -83,14 +88,14 @@ func (d *Delivery) Finishing(registration, session wamp.ID) (term uint64, ok boo
 func (d *Delivery) AdmittedForEvents() (term uint64, ok bool) {
 	v := d.procedure.Callees()
 	e := v.FindLocal(d.Stamp)
-	if e != nil && finishing(v, e) && v.Tenure(e).FinishesEvents {
+	if e != nil && servesWhileFinishing(v, e) && v.Tenure(e).FinishesEvents {
 		return d.calls.table.TermOf(v, e, d.calls.clock.Now)
 	}
 	return 0, false
 }
 
 func takesCallbacks(v *registry.CalleeList, e *registry.Entry) bool {
-	return finishing(v, e) && v.Tenure(e).Callbacks
+	return servesWhileFinishing(v, e) && v.Tenure(e).Callbacks
 }
 
 // AdmittedAsCallback reports whether a callee in a handover may still get this call, and returns its election term. Such a

@@ -156,6 +156,8 @@ func (m *Machine) ReportState(r StateReport) {
 		k.currentSince = c.currentSince
 		k.loadFailed = false
 		m.evaluateActiveNow(c.key, r.Session)
+	case r.Step == wampext.StateLoad: // the report has crossed the beginning of a handover
+		c.lacksState = false
 	case r.Step == wampext.StateFinish && c.stage == finishingEvents:
 		c.stage = finishingCalls
 	case r.Step == wampext.StateSave && c.stage == saving:

@@ -44,6 +44,8 @@ type keptState struct {
 	stageEndsAt time.Time
 	// lastAbandoned is the largest id of the invocations that the handover has stopped waiting for, or 0.
 	lastAbandoned wamp.ID
+	// lacksState is true if the handover has begun before the load of new state has ended.
+	lacksState bool
 	// handoverPending is true if a handover is in progress, or is due and does not wait without limit.
 	handoverPending bool
 }
@@ -55,6 +57,9 @@ func (s *candidateState) publishedPhase() registry.Phase {
 	}
 	return phases[s.phase].published
 }
+
+// awaitsLoad reports whether a call would find the holder without its state.
+func (s *keptState) awaitsLoad() bool { return s.stage == loading || s.lacksState }
 
 // keeperOf returns c's session if its state follows the election of c, and otherwise nil.
 func (m *Machine) keeperOf(c *candidate) *keeper {
@@ -81,6 +86,7 @@ func (m *Machine) applyKeptState(c *candidate) {
 	m.keepers.markDue(c.entry.Session)
 	holder := c.list.Holder()
 	c.next.Phase = c.publishedPhase()
+	c.next.AwaitsLoad = c.awaitsLoad()
 	k := m.keeperOf(c)
 	// An instance that is reconnecting has no session, but still has its state.
 	c.next.KeepsState = k != nil || (c.next.Away && c.next.KeepsState)
@@ -134,13 +140,18 @@ func (m *Machine) needsSave(c *candidate, next handoverPlan) bool {
 	if !next.Reelects || m.hasMisplacedState(c) {
 		return true
 	}
-	// Only one of the holders whose elections an edit merges stays active.
+	// Only one of the holders whose elections an edit merges stays active. Another one may already claim the merged service.
 	isOther := func(r tenure.Record) bool { return r.Session != c.entry.Session }
-	return slices.ContainsFunc(m.mergingScopes(c), func(t *tenure.ScopeState) bool { return t.AnyRecord(isOther) })
+	hasOther := func(t *tenure.ScopeState) bool { return t.AnyRecord(isOther) }
+	isContested := func(target Key) bool {
+		return slices.ContainsFunc(m.ledger.Overlapping(target, m.declaredScope(target)), hasOther)
+	}
+	return m.hasOutdatedScope(c) && !m.hasElectedRival(c) && slices.ContainsFunc(m.declaredServicesOf(c), isContested)
 }
 
 // beginSave starts the last step of the handover next, which can no longer be undone.
 func (m *Machine) beginSave(c *candidate, next handoverPlan) {
+	c.lacksState = c.stage == loading && c.currentSince == c.next.Term
 	c.stage = alertingHeir
 	c.next.Saving = true
 	c.stageEndsAt = m.now.Add(PingWait)

@@ -27,16 +27,29 @@ var traceLines = flag.Int("oracle.trace", 80, "how many lines TestEditedServices
 // on one replica, with the same rules.
 func TestEditedServices(t *testing.T) {
 	for _, seed := range testrun.Seeds(t, 0, 13, 100) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			scenario := servicetest.Generate(seed)
-			scenario.AddState()
-			if scenario.Kind == servicetest.Edits {
-				runServices(t, scenario, seed, 1)
-			}
-			runServices(t, scenario, seed, 3)
-		})
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { runServicesOfSeed(t, seed) })
 	}
+}
+
+// These seeds have coincidences that the gate's seeds lack.
+func TestStateSurvivesRareCoincidences(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	for name, seed := range map[string]uint64{
+		"another instance already claims the merged service":          9200113,
+		"an instance calls its own service before its load has ended": 9200289,
+	} {
+		t.Run(name, func(t *testing.T) { runServicesOfSeed(t, seed) })
+	}
+}
+
+func runServicesOfSeed(t *testing.T, seed uint64) {
+	t.Parallel()
+	scenario := servicetest.Generate(seed)
+	scenario.AddState()
+	if scenario.Kind == servicetest.Edits {
+		runServices(t, scenario, seed, 1)
+	}
+	runServices(t, scenario, seed, 3)
 }
 
 // serviceRun implements servicetest.Driver with complete routers that run in virtual time.

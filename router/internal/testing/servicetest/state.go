@@ -117,7 +117,9 @@ func (i *instance) useState(uri string, term uint64, isCall bool) {
 		return
 	}
 	state := i.memory()
-	if state.term != term || i.notice.Step != wampext.StateLoad {
+	// An instance that finishes its events may still call its own service.
+	serves := i.notice.Step == wampext.StateLoad || (isCall && i.notice.Step == wampext.StateFinish)
+	if state.term != term || !serves {
 		i.w.driver.Failf("(no state) %v works in term %d with the state of term %d, after the notice %s", i, term, state.term, i.notice.Step)
 	}
 	if isCall {

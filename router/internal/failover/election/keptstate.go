@@ -140,9 +140,12 @@ func (m *Machine) needsSave(c *candidate, next handoverPlan) bool {
 	if !next.Reelects || m.hasMisplacedState(c) {
 		return true
 	}
-	// Only one of the holders whose elections an edit merges stays active. Another one may already claim the merged service.
-	isOther := func(r tenure.Record) bool { return r.Session != c.entry.Session }
-	hasOther := func(t *tenure.ScopeState) bool { return t.AnyRecord(isOther) }
+	// An edit that merges elections need not leave c active, even if its session holds them all. Another instance may already claim
+	// the merged service.
+	own := m.scopeStateOf(c.key, c.entry)
+	hasOther := func(t *tenure.ScopeState) bool {
+		return t.AnyRecord(func(r tenure.Record) bool { return t != own || r.Session != c.entry.Session })
+	}
 	isContested := func(target Key) bool {
 		return slices.ContainsFunc(m.ledger.Overlapping(target, m.declaredScope(target)), hasOther)
 	}

@@ -36,6 +36,7 @@ func TestStateSurvivesRareCoincidences(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for name, seed := range map[string]uint64{
 		"another instance already claims the merged service":          9200113,
+		"a standby wins the merge of one instance's services":         9300091,
 		"an instance calls its own service before its load has ended": 9200289,
 	} {
 		t.Run(name, func(t *testing.T) { runServicesOfSeed(t, seed) })

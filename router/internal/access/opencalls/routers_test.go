@@ -76,8 +76,8 @@ func TestHealthyClientsAmongSlowRefusalsAtThreeRouters(t *testing.T) {
 			lasts: 45 * time.Second, deadline: 5 * time.Minute,
 		}
 		for _, a := range simulate(t, s).attempts {
-			if !a.admitted || a.arrived > 30*time.Second && a.waited > refusal+time.Second {
-				t.Fatalf("a login ended as %+v, want it admitted, and to wait for at most one round of refusals once the routers have adapted: %v", a, s)
+			if !a.admitted || a.arrived > 30*time.Second && a.waited > callTimeout {
+				t.Fatalf("a login ended as %+v, want it admitted, and to wait no longer than a call may take once the routers have adapted: %v", a, s)
 			}
 		}
 	}

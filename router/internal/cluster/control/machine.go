@@ -258,6 +258,7 @@ func (m *Machine) EndStep() {
 	m.advanceRefresh()
 	m.Failover.continueDisplacements()
 	m.sendDueRegisterRequests()
+	m.answerPostponedSlotClaims()
 	m.advanceSlotClaim()
 	m.startSlotClaim()
 	m.RevokeRivals()

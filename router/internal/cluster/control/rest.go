@@ -15,7 +15,7 @@ func (m *Machine) MayRest(until time.Time) bool {
 	isUnsettled := func(p *Peer) bool {
 		confirmedUntil := p.LastConfirmed.Load() + int64(registry.LeaseDuration)
 		return !p.Linked || !p.Synced || !p.Up.Load() || m.Now.Before(p.syncedAt.Add(replayTime)) ||
-			confirmedUntil <= registry.MonotonicNanos(until)
+			confirmedUntil <= registry.MonotonicNanos(until) || p.postponedSlotClaim != nil
 	}
 	return m.State == Ready && !slices.ContainsFunc(m.Peers, isUnsettled) &&
 		m.ownsItsSlots(until) && !m.hasOpenRequests() && m.Failover.mayRest(until)

@@ -39,6 +39,14 @@ func TestSimulationOfCPUStarvedRoutersKeepsAllGuarantees(t *testing.T) {
 	}
 }
 
+// With this seed, each added router connects while the one before it still waits for answers to its slot claim.
+func TestAddedRouterDoesNotRestartTheSlotClaimOfAnother(t *testing.T) {
+	t.Parallel()
+	eachSeed(t, []uint64{9500014}, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		return runStarvedRotation(seed, withMajorityPolicy, options)
+	})
+}
+
 // withStarvation is a simOption that adds starvation to the faults.
 func withStarvation(w *simCluster) { w.faults.starve = time.Second }
 
@@ -184,6 +192,9 @@ func (c *starvedCaller) Answer(a *calls.Answer) {
 	if linkBroke && a.Error == wamp.ErrCanceled {
 		*c.answers++
 		return
+	}
+	if a.Error != "" {
+		c.net.fail("a call that was made %v ago has failed: %s %q", c.net.now.Sub(c.began), a.Error, a.Payload.Args)
 	}
 	c.countedCaller.Answer(a)
 }

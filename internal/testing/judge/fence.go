@@ -100,6 +100,7 @@ func (f *Fence) checkOverlap(earlier, later *Work) {
 	case stale.Job:
 		f.report("lease", "%v begins during %v", later, earlier)
 	case f.FinishWithin > 0 && later.Life.From-stale.Life.From >= f.FinishWithin:
+	case applies(f.Undeclared, earlier) && applies(f.Undeclared, later):
 	case !applies(f.CutOff, stale):
 		f.report("open call", "%v begins during %v", later, earlier)
 	}

@@ -41,6 +41,11 @@ func TestFence(t *testing.T) {
 			name: "a standby is called after the declaration was deleted", fence: Fence{Undeclared: onlyCalls},
 			work: []*Work{job("a", 1, 0, 5), call("b", 0, 4, 9)}, want: []string{"lease"},
 		},
+		{name: "new term during a call without a declaration", fence: Fence{Undeclared: always}, work: []*Work{call("a", 1, 0, 5), call("b", 2, 4, 9)}},
+		{
+			name: "first term of a new declaration during a call", fence: Fence{Undeclared: func(w *Work) bool { return w.Term == 1 }},
+			work: []*Work{call("a", 1, 0, 5), call("b", 2, 4, 9)}, want: []string{"open call"},
+		},
 		{name: "work of different procedures overlaps", work: []*Work{job("a", 2, 0, 5), {Procedure: "q", Callee: "b", Term: 1, Life: Since(1)}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 // successor loads.
 //
 //  1. In each session, before its first REGISTER, the instance calls [KeepStateProcedure]. The argument lists its procedures,
-//     each as [uri, match]. The state follows the election of the first that has one. If the instance has state from an earlier
-//     session, the keyword argument "term" is the latest term of that state.
+//     each as [uri, match]. The state follows their election, of which there must be exactly one. If the instance has state from an
+//     earlier session, the keyword argument "term" is the latest term of that state.
 //  2. The router sends a [StateNotice] whenever the instance's [StateStep] changes.
 //  3. After the steps [StateLoad], [StateFinish] and [StateSave], the instance calls [ReportStateProcedure] with the step, and
 //     with the keyword arguments "term" and "failed". Calls and the lease wait for the report of the load.
@@ -33,7 +33,7 @@ type StateStep string
 
 // The values of StateStep.
 const (
-	// StateUnelected means that no election covers the instance, so that it must not serve. The notice explains why.
+	// StateUnelected means that no election covers the instance, or several do, so that it must not serve. The notice explains why.
 	StateUnelected StateStep = "none"
 	// StateWait means that the instance may be about to become active. It keeps its state, if any, and its new events.
 	StateWait StateStep = "wait"

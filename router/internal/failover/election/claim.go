@@ -142,6 +142,10 @@ func (m *Machine) beginVoting(c *candidate) {
 
 // countVotes requests and tallies the routers' votes for c, and makes c the active instance once it has enough.
 func (m *Machine) countVotes(c *candidate) {
+	if m.owesRefusal(c.entry.Session) {
+		m.poll(c)
+		return
+	}
 	progress, term := m.ledger.CountVotes(c.id(), m.host.IsReconnectingAfterPause(c.list))
 	switch progress {
 	case tenure.Pending:

@@ -1,8 +1,11 @@
 package election
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/wamp-operator/wamp-operator/internal/wampext"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
@@ -17,12 +20,13 @@ const (
 		"WampProcedure with failover, whose invoke is single, first or last"
 	poolText = "while_active needs one active instance, and this service is a pool: declare its WampService with " +
 		"invoke: first, or keep the state in a database"
+	severalElectionsText = "while_active needs one active instance, and %s and %s fail over separately: declare them in one WampService"
 )
 
 // StateRequest announces that a local session keeps state.
 type StateRequest struct {
 	Session wamp.ID
-	// Procedures lists the session's procedures. The state follows the election of the first that has one.
+	// Procedures lists the session's procedures. The state follows their election, of which there must be exactly one.
 	Procedures []Key
 	// Term is the latest term of the state that the instance has from an earlier session, or 0.
 	Term     uint64
@@ -49,8 +53,8 @@ type StateReport struct {
 type keeper struct {
 	procedures []Key
 	listener   StateListener
-	// procedure is the first of procedures that is declared with an election. If there is none, or it belongs to a pool, procedure
-	// is the zero value, and refusal explains that.
+	// procedure is the first of procedures that is declared with an election. If there is none, it belongs to a pool, or a later one
+	// has another election, procedure is the zero value, and refusal explains that.
 	procedure Key
 	refusal   string
 	// term is the latest term in which the instance may have had unsaved state, or 0. No other instance was active from the
@@ -64,6 +68,8 @@ type keeper struct {
 	// relies on the instance's return. Neither is cleared.
 	stopping, departing bool
 	told                wampext.StateNotice
+	// unsent counts the notices that wait among the callbacks, which run on another goroutine.
+	unsent atomic.Int32
 }
 
 // keepers holds the local sessions with state.
@@ -102,15 +108,26 @@ func (m *Machine) findStateProcedure(session wamp.ID, k *keeper) {
 		d := m.table.Declaration(procedure)
 		switch {
 		case d == nil || d.Failover == nil || !m.mayRegister(session, procedure):
-		case !isPoolPolicy(d.Invoke):
+		case isPoolPolicy(d.Invoke):
+			if d.Service != "" && k.refusal != "" {
+				k.refusal = poolText
+				return
+			}
+		case k.refusal != "":
 			k.procedure = procedure
 			k.refusal = ""
-			return
-		case d.Service != "":
-			k.refusal = poolText
+		case m.electionOf(procedure) != m.electionOf(k.procedure):
+			k.refusal = fmt.Sprintf(severalElectionsText, k.procedure.URI, procedure.URI)
+			k.procedure = Key{}
 			return
 		}
 	}
+}
+
+// electionOf returns the service in which procedure is declared, or else procedure.
+func (m *Machine) electionOf(procedure Key) Key {
+	service, _ := m.declaredIn(procedure)
+	return cmp.Or(service, procedure)
 }
 
 // applyDeclarationsToKeepers finds the election that each session's state follows after an edit.
@@ -193,6 +210,16 @@ func (m *Machine) DelaysDeparture(session wamp.ID, commit bool) bool {
 	return false
 }
 
+// owesRefusal reports whether a session has yet to be told that it must not serve. A call or lease that overtook this notice would
+// run without the state.
+func (m *Machine) owesRefusal(session wamp.ID) bool {
+	k := m.keepers.bySession[session]
+	if k == nil || k.refusal == "" || m.statefulHolder(session) != nil {
+		return false
+	}
+	return k.told.Step != wampext.StateUnelected || k.unsent.Load() > 0
+}
+
 // isDeparting reports whether c keeps state, and its router has begun to end its session.
 func (m *Machine) isDeparting(c *candidate) bool {
 	k := m.keeperOf(c)
@@ -242,7 +269,11 @@ func (m *Machine) notifyKeepers() {
 			continue
 		}
 		k.told = notice
-		notify := func() { k.listener.Notify(notice) }
+		k.unsent.Add(1)
+		notify := func() {
+			k.listener.Notify(notice)
+			k.unsent.Add(-1)
+		}
 		if notice.Step == wampext.StateFinish {
 			last = append(last, notify)
 		} else {
@@ -259,6 +290,10 @@ func (m *Machine) noticeFor(session wamp.ID, k *keeper) wampext.StateNotice {
 	}
 	if k.refusal != "" {
 		return wampext.StateNotice{Step: wampext.StateUnelected, Message: k.refusal}
+	}
+	if k.told.Step == wampext.StateUnelected && m.servesWithoutState(session, k) {
+		add(&m.keepers.polled, session)
+		return k.told
 	}
 	list := m.list(k.procedure)
 	own := list.FindSession(m.self, session)
@@ -284,6 +319,15 @@ func (m *Machine) noticeFor(session wamp.ID, k *keeper) wampext.StateNotice {
 		add(&m.keepers.polled, session)
 	}
 	return wampext.StateNotice{Step: step}
+}
+
+// servesWithoutState reports whether a session that is no holder with state still gets calls of the election that its state follows,
+// as it did before an edit.
+func (m *Machine) servesWithoutState(session wamp.ID, k *keeper) bool {
+	return slices.ContainsFunc(k.procedures, func(procedure Key) bool {
+		active := m.list(procedure).ActiveCandidate()
+		return active != nil && active.Session == session && m.electionOf(procedure) == m.electionOf(k.procedure)
+	})
 }
 
 // isHeir reports whether the callee own is to succeed holder, which is about to save. own is nil for an instance that has to

@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// In a scenario with state, the instances count the calls of one procedure in memory. They load and save that count as package
-// wampext describes.
+// In a scenario with state, the instances count their calls in memory. They load and save that count as package wampext describes.
+// While their procedures have several elections, they use no state, where a real program would refuse the work.
 
-// countedProcedure is the procedure whose election the state follows.
+// countedProcedure is the procedure that an instance needs to keep state.
 const countedProcedure = "svc.a"
 
 // longestStateStep bounds the duration of a load and of a save.
@@ -54,7 +54,10 @@ func (i *instance) memory() *memory {
 
 func (i *instance) announceState() {
 	if i.keepsState() {
-		procedures := []any{[]any{countedProcedure, "exact"}}
+		var procedures []any
+		for _, uri := range i.program.uris {
+			procedures = append(procedures, []any{uri, "exact"})
+		}
 		i.call(wampext.KeepStateProcedure, []any{procedures}, map[string]any{"term": i.memory().term}, func(*wamp.Message) {})
 	}
 }
@@ -113,7 +116,7 @@ func (i *instance) performStateStep(notice wampext.StateNotice) {
 
 // useState checks that a call or job of uri, which begins in term, finds the state of that term. It counts a call.
 func (i *instance) useState(uri string, term uint64, isCall bool) {
-	if !i.keepsState() || uri != countedProcedure {
+	if !i.keepsState() || i.notice.Step == wampext.StateUnelected {
 		return
 	}
 	state := i.memory()

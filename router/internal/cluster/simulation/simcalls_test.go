@@ -86,7 +86,7 @@ func (w *simCluster) faultFreeSince(t time.Time) bool {
 	since := t.Add(-disagreementWindow)
 	for i, a := range s.nodes {
 		if a.dead {
-			if a.died.After(since.Add(-maxRoutingToDeadRouter - s.lateNotice)) {
+			if maxTime(a.died, a.awaitedSince).After(since.Add(-maxRoutingToDeadRouter - s.lateNotice)) {
 				return false
 			}
 			continue

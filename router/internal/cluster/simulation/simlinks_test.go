@@ -185,6 +185,7 @@ func (l *simLink) checkForSilence() {
 		return
 	}
 	l.deaf = s.now
+	l.to.awaitedSince = s.now
 	l.deafs++
 	deafs := l.deafs
 	heard := s.now.Add(-s.randomDuration(0, link.HeartbeatInterval))

@@ -45,6 +45,8 @@ type simNode struct {
 	// starvedUntil is when the member's latest starvation ends, or zero.
 	starvedUntil time.Time
 	starvations  []simPart
+	// awaitedSince is when a peer last began to time the member's silence, which it does anew after each of its own pauses.
+	awaitedSince time.Time
 	// ownLinkTimeout is the member's linkTimeout, or 0 for the default.
 	ownLinkTimeout time.Duration
 	// unlinked is when the member last lost a link, or zero.

@@ -7,9 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An instance is failing while it backs off after a failed load, or has backed off for jobPause after a failed job. A failing
-// holder hands over to a standby that is not failing, so the back-off of the clients paces these handovers. In a pool, an
-// instance leaves the election instead; see pooljob.go.
+// An instance is failing while its state is refused, while it backs off after a failed load, or once it has backed off for jobPause
+// after a failed job. A failing holder hands over to a standby that is not failing, so the back-off of the clients paces these
+// handovers. In a pool, an instance leaves the election instead; see pooljob.go.
 
 // backOff tracks the failures of a candidate's job and load.
 type backOff struct {
@@ -48,7 +48,7 @@ func (m *Machine) updateFailing(c *candidate) {
 		return
 	}
 	k := m.keeperOf(c)
-	c.loadHasFailed = k != nil && k.loadFailed
+	c.loadHasFailed = (k != nil && k.loadFailed) || (c.next.Service == "" && m.isStateRefused(c.entry.Session))
 	c.next.Failing = c.loadHasFailed
 	switch {
 	case c.jobFailedAt.IsZero() || m.ownLease(c) != nil:

@@ -53,8 +53,8 @@ type StateReport struct {
 type keeper struct {
 	procedures []Key
 	listener   StateListener
-	// procedure is the first of procedures that is declared with an election. If there is none, it belongs to a pool, or a later one
-	// has another election, procedure is the zero value, and refusal explains that.
+	// procedure is the first of procedures that is declared with an election. If there is none, if one belongs to a pool, or if
+	// they have several elections, procedure is the zero value, and refusal explains that.
 	procedure Key
 	refusal   string
 	// term is the latest term in which the instance may have had unsaved state, or 0. No other instance was active from the
@@ -109,8 +109,9 @@ func (m *Machine) findStateProcedure(session wamp.ID, k *keeper) {
 		switch {
 		case d == nil || d.Failover == nil || !m.mayRegister(session, procedure):
 		case isPoolPolicy(d.Invoke):
-			if d.Service != "" && k.refusal != "" {
+			if d.Service != "" {
 				k.refusal = poolText
+				k.procedure = Key{}
 				return
 			}
 		case k.refusal != "":
@@ -132,9 +133,14 @@ func (m *Machine) electionOf(procedure Key) Key {
 
 // applyDeclarationsToKeepers finds the election that each session's state follows after an edit.
 func (m *Machine) applyDeclarationsToKeepers() {
-	for session, k := range m.keepers.bySession {
+	for _, session := range slices.Sorted(maps.Keys(m.keepers.bySession)) {
+		k := m.keepers.bySession[session]
+		before := k.procedure
 		m.findStateProcedure(session, k)
 		m.keepers.markDue(session)
+		if k.procedure != before {
+			m.wakeKeeper(session)
+		}
 	}
 }
 
@@ -210,13 +216,19 @@ func (m *Machine) DelaysDeparture(session wamp.ID, commit bool) bool {
 	return false
 }
 
-// owesRefusal reports whether a session has yet to be told that it must not serve. A call or lease that overtook this notice would
-// run without the state.
-func (m *Machine) owesRefusal(session wamp.ID) bool {
+// isStateRefused reports whether a session keeps state, which no election can follow.
+func (m *Machine) isStateRefused(session wamp.ID) bool {
 	k := m.keepers.bySession[session]
-	if k == nil || k.refusal == "" || m.statefulHolder(session) != nil {
+	return k != nil && k.refusal != ""
+}
+
+// owesRefusal reports whether a session has yet to be told that it must not serve. A call that overtook this notice would run
+// without the state.
+func (m *Machine) owesRefusal(session wamp.ID) bool {
+	if !m.isStateRefused(session) || m.statefulHolder(session) != nil {
 		return false
 	}
+	k := m.keepers.bySession[session]
 	return k.told.Step != wampext.StateUnelected || k.unsent.Load() > 0
 }
 

@@ -97,10 +97,11 @@ func (m *Machine) applyKeptState(c *candidate) {
 	}
 }
 
-// beginLoad is called when c has won its claim. If c keeps state, it gets no calls until it has reported its load.
+// beginLoad is called when c has won its claim. If c keeps state, it gets no calls until it has reported its load. A stand-in
+// leaves the state to its session's main election.
 func (m *Machine) beginLoad(c *candidate) {
 	k := m.keeperOf(c)
-	if k == nil {
+	if k == nil || c.mainElection != nil {
 		return
 	}
 	if k.term == 0 || k.term != m.ledger.LatestTerm(c.id()) {
@@ -110,10 +111,11 @@ func (m *Machine) beginLoad(c *candidate) {
 	c.keptState = keptState{stage: loading, currentSince: k.currentSince, electedVersion: m.host.Version() + 1}
 }
 
-// hasMisplacedState reports whether an edit has made the state of the holder c follow another procedure.
+// hasMisplacedState reports whether an edit has made the state of the holder c follow another procedure, or none, or for
+// the first time the election of c.
 func (m *Machine) hasMisplacedState(c *candidate) bool {
 	k := m.keepers.bySession[c.entry.Session]
-	return c.stage != stateless && k != nil && k.procedure != c.next.StateProcedure
+	return k != nil && (c.stage != stateless || m.keeperOf(c) != nil) && k.procedure != c.next.StateProcedure
 }
 
 // mustGiveUpState reports whether the holder c has to save and resign even without a successor, because its session is about to

@@ -283,7 +283,7 @@ func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	switch {
 	case !c.phase.isElected() || c.next.Term == 0 || c.list.Holder() != c.entry:
 		return false
-	case c.stage != stateless && c.stage != loaded:
+	case c.stage != loaded && m.keepers.bySession[c.entry.Session] != nil:
 		return false
 	case last.Held && last.Term != c.next.Term: // the background job that began in an earlier term has to stop first
 		return false

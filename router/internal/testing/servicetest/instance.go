@@ -219,7 +219,7 @@ func (i *instance) continueStopping() {
 	case i.registering > 0 || i.calling > 0 || slices.ContainsFunc(i.jobs, (*job).runs):
 	case (i.w.scenario.longWork || i.keepsState()) && !i.leave():
 	case i.keepsState() && i.memory().term != 0:
-		if i.notice.Step == wampext.StateUnelected { // no save is going to come
+		if i.isRefused() { // no save is going to come
 			*i.memory() = memory{}
 		}
 	case !i.unregistering:

@@ -192,6 +192,11 @@ func someLag(random *rand.Rand) time.Duration {
 // hasStandbys reports whether the invocation policy keeps inactive instances registered as standbys.
 func (s *Scenario) hasStandbys() bool { return s.first.invoke == "first" || s.first.invoke == "last" }
 
+// hasIncomplete reports whether a program lacks a procedure.
+func (s *Scenario) hasIncomplete() bool {
+	return slices.ContainsFunc(s.programs, func(p program) bool { return len(p.uris) < len(procedures) })
+}
+
 // Documents returns what the routers serve at the start.
 func (s *Scenario) Documents(replicas int) string { return s.documents(s.first, replicas) }
 

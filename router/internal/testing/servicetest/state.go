@@ -10,7 +10,8 @@ import (
 )
 
 // In a scenario with state, the instances count their calls in memory. They load and save that count as package wampext describes.
-// While their procedures have several elections, they use no state, where a real program would refuse the work.
+// While their procedures have several elections, they get no lease, and answer without state the calls that a real program
+// would refuse.
 
 // countedProcedure is the procedure that an instance needs to keep state.
 const countedProcedure = "svc.a"
@@ -45,6 +46,9 @@ func (i *instance) keepsState() bool {
 	return i.w.scenario.keepsState && slices.Contains(i.program.uris, countedProcedure)
 }
 
+// isRefused reports whether the instance has been told that no election can follow its state.
+func (i *instance) isRefused() bool { return i.notice.Step == wampext.StateUnelected }
+
 func (i *instance) memory() *memory {
 	if i.w.memories[i.name] == nil {
 		i.w.memories[i.name] = &memory{}
@@ -67,6 +71,7 @@ func (i *instance) followNotice(notice wampext.StateNotice) {
 	w := i.w
 	w.driver.Logf("%v is told to %s, term %d, since %d", i, notice.Step, notice.Term, notice.Since)
 	i.notice = notice
+	w.hadRefusal = w.hadRefusal || i.isRefused()
 	state := i.memory()
 	switch {
 	case notice.Step == wampext.StateStandby, notice.Term != 0 && state.term < notice.Since:
@@ -116,7 +121,7 @@ func (i *instance) performStateStep(notice wampext.StateNotice) {
 
 // useState checks that a call or job of uri, which begins in term, finds the state of that term. It counts a call.
 func (i *instance) useState(uri string, term uint64, isCall bool) {
-	if !i.keepsState() || i.notice.Step == wampext.StateUnelected {
+	if !i.keepsState() || (isCall && i.isRefused()) {
 		return
 	}
 	state := i.memory()

@@ -21,7 +21,7 @@ func (w *World) judgeSameInstance(uri string, i *instance) {
 	for _, other := range w.servedBy {
 		w.severalActive = w.severalActive || other != first
 	}
-	if w.scenario.Kind == Edits && !w.scenario.editsInvoke && first != i && !w.severalActive && len(w.servedBy) == len(procedures) {
+	if w.scenario.Kind == Edits && !w.scenario.editsInvoke && first != i && !w.severalActive && !w.hadRefusal && len(w.servedBy) == len(procedures) {
 		w.driver.Failf("(moved) an edit has moved %s from %v to %v", uri, first, i)
 	}
 }
@@ -35,8 +35,7 @@ func (w *World) Restarting() bool {
 			return true
 		}
 	}
-	hasIncomplete := slices.ContainsFunc(w.scenario.programs, func(p program) bool { return len(p.uris) < len(procedures) })
-	if hasIncomplete && w.failedAt > 0 && w.driver.Now()-w.failedAt < failedReleaseWait {
+	if w.scenario.hasIncomplete() && w.failedAt > 0 && w.driver.Now()-w.failedAt < failedReleaseWait {
 		return true
 	}
 	return w.driver.Now()-w.stoppedAt < Quiet/2
@@ -58,6 +57,9 @@ func (w *World) Answered() bool { return len(w.open) == 0 }
 func (w *World) Judge() {
 	for _, c := range slices.SortedFunc(maps.Keys(w.open), func(a, b *call) int { return cmp.Compare(a.sent, b.sent) }) {
 		w.driver.Failf("P5: %v has no answer", c)
+	}
+	if w.scenario.hasIncomplete() && slices.ContainsFunc(slices.Collect(maps.Values(w.instances)), (*instance).isRefused) {
+		return // the instances with all procedures cannot serve
 	}
 	for _, name := range w.declared.services() {
 		w.judgeAtRest(w.declared.proceduresOf(name))
@@ -147,6 +149,9 @@ func (w *World) stableJobRunner(uris, fit []string) *instance {
 // serve calls, that instance must also have answered the probe call, in the same term.
 func (w *World) judgeJobAtRest(probe *call, fit []string) {
 	jobs := w.jobsOf(probe.uri)
+	if serving := w.instances[probe.instance]; len(jobs) == 0 && serving != nil && serving.isRefused() {
+		return
+	}
 	if len(jobs) != 1 {
 		w.driver.Failf("(at rest) %d instances run the job of %s, want 1", len(jobs), probe.uri)
 		return

@@ -73,6 +73,8 @@ type World struct {
 	// memories has the state of each instance's process, by name.
 	memories map[string]*memory
 	database database
+	// hadRefusal is true once the state of an instance has been refused. Such an instance comes after all others.
+	hadRefusal bool
 	callers  [2]*session
 	sessions int
 	// open has the calls without an answer.
@@ -251,6 +253,11 @@ func (w *World) begin(work *judge.Work) {
 // faultless reports whether nothing fails in the scenario.
 func (w *World) faultless() bool { return w.scenario.Kind < Crashes }
 
+// answersAllCalls reports whether nothing fails, and no incomplete instance can have replaced one whose state was refused.
+func (w *World) answersAllCalls() bool {
+	return w.faultless() && !(w.hadRefusal && w.scenario.hasIncomplete())
+}
+
 func (w *World) startCaller(i int) {
 	s := w.newSession("caller")
 	s.ended = func() { w.driver.After(retryAfter, func() { w.startCaller(i) }) }
@@ -326,7 +333,7 @@ func (w *World) send(by *session, c *call, ended func()) {
 		}
 		c.failure = outcome(m)
 		w.driver.Logf("%v ends: %s", c, c.failure)
-		if w.faultless() {
+		if w.answersAllCalls() {
 			w.driver.Failf("(failed call) %v ends although nothing has failed: %s", c, c.failure)
 		}
 	})
@@ -334,7 +341,7 @@ func (w *World) send(by *session, c *call, ended func()) {
 
 // judgeWait fails the scenario if the call has waited so long that a handover must have run into finishWithin.
 func (w *World) judgeWait(c *call) {
-	if w.faultless() && w.driver.Now()-c.waitsSince-c.takes >= overdue {
+	if w.answersAllCalls() && w.driver.Now()-c.waitsSince-c.takes >= overdue {
 		w.driver.Failf("(stalled call) %v has waited for finishWithin although nothing has failed", c)
 	}
 }

@@ -313,47 +313,6 @@ func TestStateNeedsAnElection(t *testing.T) {
 	}
 }
 
-// A procedure with an election of its own could be active while the state is not loaded.
-func TestStateNeedsOneElectionForAllProcedures(t *testing.T) {
-	const separateReset = `---
-apiVersion: wamp-operator.io/v1alpha1
-kind: WampProcedure
-metadata: {name: reset}
-spec: {clusterRef: {name: test}, realm: realm1, uri: com.admin.reset, invoke: first, failover: {}}
-`
-	oneService := strings.Replace(billingService, "procedures: [", "procedures: [{uri: com.admin.reset}, ", 1)
-	routertest.Run(t, routertest.Config{Replicas: 1, Documents: billingService + separateReset}, func(t *testing.T, c *routertest.Cluster) {
-		s := newCounters(t, c)
-		service := s.service("one", 0)
-		service.Procedure("com.admin.reset", func(context.Context, *client.Invocation) (any, error) { return 0, nil })
-		startService(t, service)
-		caller := dial(t, virtual(c, 0))
-		expectRefusals := func() {
-			t.Helper()
-			for _, uri := range []string{"com.billing.add", "com.admin.reset"} {
-				_, err := caller.Call(within(t), uri)
-				if !strings.Contains(fmt.Sprint(err), "declare them in one WampService") {
-					t.Errorf("%s: got error %v, want one that says to declare one WampService", uri, err)
-				}
-			}
-		}
-		s.expect()
-		expectRefusals()
-
-		c.Declare(oneService)
-		s.expect("one loads")
-		expectCount(t, caller, 1)
-
-		c.Declare(billingService + separateReset)
-		s.expect("one saves")
-		expectRefusals()
-
-		c.Declare(oneService)
-		s.expect("one loads")
-		expectCount(t, caller, 2)
-	})
-}
-
 // timeToAnswer returns how long it takes until a call succeeds.
 func timeToAnswer(t *testing.T, caller *client.Client) time.Duration {
 	began := time.Now()

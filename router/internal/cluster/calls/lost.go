@@ -19,7 +19,11 @@ func (rt *Router) LinkDown(m *registry.Member, last uint64) {
 	m.LastLostCall.Store(last)
 	rt.dropProgress(m)
 	rt.dropLoads(m)
-	rt.answerLostWhere(m, func(call uint64, c *openCall) bool { return c.currentRouter == m && call <= last })
+	rt.open.each(func(call uint64, c openCall) {
+		if c.currentRouter == m && call <= last {
+			rt.answerLostWith(m, call)
+		}
+	})
 	delivered := rt.deliveredHere()
 	for _, other := range rt.table.AllMembers() {
 		wire.Send(other, nil, wire.LinkLost{Router: m.Hash, Calls: delivered[other]})
@@ -77,7 +81,7 @@ func (rt *Router) onLinkLost(from *registry.Member, report wire.LinkLost) {
 		return
 	}
 	from.LastLostCallVia.Store(lost, rt.lastNumber.Load())
-	rt.cancelMissing(from, lost, report.Calls, rt.lastNumber.Load())
+	rt.cancelMissing(from, lost.Hash, report.Calls, rt.lastNumber.Load())
 	wire.Send(lost, nil, wire.OpenCallsQuery{Owner: from.Hash, LastCall: rt.lastNumber.Load()})
 }
 
@@ -97,41 +101,35 @@ func (rt *Router) onOpenCallsQuery(from *registry.Member, query wire.OpenCallsQu
 // onOpenCalls handles another router's list of this router's calls that are open there, which was requested after a link
 // broke. It fails the calls made before the request that have not arrived.
 func (rt *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
-	owner := rt.table.Member(open.Owner)
-	if owner != nil {
-		rt.cancelMissing(from, owner, open.Calls, open.LastCall)
-	}
+	rt.cancelMissing(from, open.Owner, open.Calls, open.LastCall)
 }
 
 // cancelMissing fails the calls that one router (owner) has forwarded to another (at), but that are not in present, the list
-// of the calls that have arrived. It ignores call numbers above last.
-func (rt *Router) cancelMissing(at, owner *registry.Member, present wire.CallNumbers, last uint64) {
+// of the calls that have arrived. It ignores call numbers above last. owner is a hash, since that router may be no member any more.
+func (rt *Router) cancelMissing(at *registry.Member, owner uint64, present wire.CallNumbers, last uint64) {
 	delivered := map[uint64]bool{}
 	for call := range present.All {
 		delivered[call] = true
 	}
-	rt.answerLostWhere(owner, func(call uint64, c *openCall) bool {
-		return c.currentRouter == at && c.forwarder == owner && call <= last && !delivered[call]
+	rt.open.each(func(call uint64, c openCall) {
+		if c.currentRouter == at && c.forwarder != nil && c.forwarder.Hash == owner && call <= last && !delivered[call] {
+			rt.answerLostWith(c.forwarder, call)
+		}
 	})
 }
 
-// answerLostWhere fails the calls in flight that satisfy the predicate, as lost with the router m.
-func (rt *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCall) bool) {
-	rt.open.each(func(call uint64, c openCall) {
-		if !which(call, &c) {
-			return
-		}
-		taken, open := rt.open.take(call)
-		if !open {
-			return
-		}
-		text := fmt.Sprintf("the call was lost: router %s, which had it, cannot be reached", m.Replica)
-		if taken.calleeUnknown && taken.forwarder == nil && taken.lostAttempts == 0 && rt.Settings(taken.realm, taken.name, nil).Idempotent {
-			rt.answerLostLookup(taken.callRecord, text)
-			return
-		}
-		answerLost(taken.caller, text)
-	})
+// answerLostWith fails a call in flight as lost with the router m, unless the call has ended.
+func (rt *Router) answerLostWith(m *registry.Member, call uint64) {
+	taken, open := rt.open.take(call)
+	if !open {
+		return
+	}
+	text := fmt.Sprintf("the call was lost: router %s, which had it, cannot be reached", m.Replica)
+	if taken.calleeUnknown && taken.forwarder == nil && taken.lostAttempts == 0 && rt.Settings(taken.realm, taken.name, nil).Idempotent {
+		rt.answerLostLookup(taken.callRecord, text)
+		return
+	}
+	answerLost(taken.caller, text)
 }
 
 // answerLostLookup fails an idempotent call for which this router knew no callee, and which was lost after being sent to

@@ -47,6 +47,15 @@ func TestAddedRouterDoesNotRestartTheSlotClaimOfAnother(t *testing.T) {
 	})
 }
 
+// With this seed, a paused router removes a lost owner before it learns that the calls which the owner forwarded never arrived.
+func TestCallThatARemovedOwnerHasLostIsAnswered(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	t.Parallel()
+	eachSeed(t, []uint64{9800078}, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		return runStarvedCalls(t, seed, options...)
+	})
+}
+
 // withStarvation is a simOption that adds starvation to the faults.
 func withStarvation(w *simCluster) { w.faults.starve = time.Second }
 

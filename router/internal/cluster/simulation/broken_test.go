@@ -28,6 +28,15 @@ func TestSimulationOfBrokenNetworksKeepsAllGuarantees(t *testing.T) {
 	}
 }
 
+// With this seed, a queue has as many stalled sub-queues as one step may route, and a credit request that is due.
+func TestQueueGetsPastARoutingPassThatTakesAWholeStep(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	t.Parallel()
+	eachSeed(t, []uint64{9800032}, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		return runCalls(t, seed, append(options, withBrokenNetwork, withLinkTimeouts)...)
+	})
+}
+
 func TestSimulationNoticesUnansweredCallsIfRoutersKeepDeadConnections(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -156,7 +156,8 @@ func (q *Queue) collectPatternCalls() bool {
 // if the work budget of Machine.Step runs out first.
 func (q *Queue) routeAll() bool {
 	for {
-		if !q.sortRerouted() {
+		// A pass must not end with the budget. Each Step would repeat the pass, and none would get to the work after it.
+		if !q.sortRerouted() || q.m.workLeft <= 0 {
 			return false
 		}
 		if q.routingPass == 0 {
@@ -175,9 +176,6 @@ func (q *Queue) routeAll() bool {
 		if q.probe != nil && !q.onlyJoinsOrder(c) { // wait until the calls in flight are delivered or returned
 			q.routingPass = 0
 			return true
-		}
-		if q.m.workLeft <= 0 {
-			return false
 		}
 		q.m.workLeft--
 		if q.hasHeldCalls && bytes > CreditBytes {

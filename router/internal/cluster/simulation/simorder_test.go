@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/cluster/waiting"
 	"github.com/wamp-operator/wamp-operator/router/internal/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -147,5 +148,12 @@ func (c *simCall) wentOnlyTo(callee *simCallee) bool {
 			return own.procedure == c.procedure && own.stamp == back.Callee
 		})
 	}
-	return !isPool && !slices.ContainsFunc(c.returns, elsewhere)
+	return !isPool && !slices.ContainsFunc(c.returns, elsewhere) && !c.wasStuckOnItsWayToAnOwner()
+}
+
+// wasStuckOnItsWayToAnOwner reports whether the call's router knew no callee, and an owner has forwarded the call only after
+// later calls have stopped waiting for it.
+func (c *simCall) wasStuckOnItsWayToAnOwner() bool {
+	isLate := func(t *simTurn) bool { return t.call == c && t.by != c.node && t.dealt.Sub(c.begun) >= waiting.OrderWait }
+	return len(c.returns) == 0 && slices.ContainsFunc(c.w.turns[c.procedure.uri], isLate)
 }

@@ -215,7 +215,18 @@ func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 	}
 	r.refreshSilent()
 	skip := registry.Skip{Random: func(int) int { return 0 }, Tried: r.skip.Tried, Key: r.skip.Key, Silent: r.skip.Silent}
-	return v.Group(r.group(v)).Choose(0, &skip)
+	candidates := v.Group(r.group(v))
+	sole := candidates.Choose(0, &skip)
+	// Like choose, pass over the callees that have left, although the list still has them.
+	for q := r.queue(); sole != nil && q != nil && q.BlockedReason(sole.Stamp) == waiting.Gone; {
+		skip.Gone = append(skip.Gone, sole.Stamp)
+		next := candidates.Choose(0, &skip)
+		if next == nil {
+			break
+		}
+		sole = next
+	}
+	return sole
 }
 
 // IsEligible reports whether the callee e is eligible for the call. It implements waiting.Selector.

@@ -28,13 +28,23 @@ func TestSimulationOfBrokenNetworksKeepsAllGuarantees(t *testing.T) {
 	}
 }
 
-// With this seed, a queue has as many stalled sub-queues as one step may route, and a credit request that is due.
-func TestQueueGetsPastARoutingPassThatTakesAWholeStep(t *testing.T) {
+// These seeds have coincidences that the gate's seeds lack.
+func TestQueuesSurviveRareCoincidences(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	eachSeed(t, []uint64{9800032}, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
-		return runCalls(t, seed, append(options, withBrokenNetwork, withLinkTimeouts)...)
-	})
+	for name, c := range map[string]struct {
+		seed  uint64
+		given []simOption
+	}{
+		"a routing pass takes a whole step while a credit request is due": {9800032, []simOption{withBrokenNetwork, withLinkTimeouts}},
+		"calls wait for the standby of a callee that is still listed":     {9800190, []simOption{withBrokenNetwork}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			eachSeed(t, []uint64{c.seed}, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+				return runCalls(t, seed, slices.Concat(options, c.given)...)
+			})
+		})
+	}
 }
 
 func TestSimulationNoticesUnansweredCallsIfRoutersKeepDeadConnections(t *testing.T) {

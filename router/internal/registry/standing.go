@@ -170,8 +170,8 @@ type Tenure struct {
 	Heir   uint64 `cbor:"54,keyasint,omitempty"`
 	// FinishesEvents is true in that step until the events are handled. The callee meanwhile gets the calls of its own session.
 	FinishesEvents bool `cbor:"56,keyasint,omitempty"`
-	// AwaitsLoad is true until the callee has loaded its state. It gets no call meanwhile, not even of its own session.
-	AwaitsLoad bool `cbor:"57,keyasint,omitempty"`
+	// WithoutState is true until the callee has loaded its state, and once it saves. It then gets no call, not even of its own session.
+	WithoutState bool `cbor:"57,keyasint,omitempty"`
 }
 
 // Succession converts s to a succession.Instance, the input for choosing the next active callee.

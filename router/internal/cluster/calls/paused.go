@@ -54,7 +54,7 @@ func finishing(v *registry.CalleeList, e *registry.Entry) bool {
 
 // servesWhileFinishing reports whether the callee e is finishing, and has the state to run the calls that its open ones depend on.
 func servesWhileFinishing(v *registry.CalleeList, e *registry.Entry) bool {
-	return finishing(v, e) && !v.Tenure(e).AwaitsLoad
+	return finishing(v, e) && !v.Tenure(e).WithoutState
 }
 
 // Admitted reports whether the callee may get the call now. If the procedure elects an active callee, it also returns the

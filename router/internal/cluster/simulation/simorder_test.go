@@ -154,6 +154,8 @@ func (c *simCall) wentOnlyTo(callee *simCallee) bool {
 // wasStuckOnItsWayToAnOwner reports whether the call's router knew no callee, and an owner has forwarded the call only after
 // later calls have stopped waiting for it.
 func (c *simCall) wasStuckOnItsWayToAnOwner() bool {
-	isLate := func(t *simTurn) bool { return t.call == c && t.by != c.node && t.dealt.Sub(c.begun) >= waiting.OrderWait }
+	isLate := func(t *simTurn) bool {
+		return t.call == c && t.by != c.node && t.dealt.Sub(c.begun) >= waiting.OrderWait
+	}
 	return len(c.returns) == 0 && slices.ContainsFunc(c.w.turns[c.procedure.uri], isLate)
 }

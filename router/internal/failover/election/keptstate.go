@@ -58,8 +58,10 @@ func (s *candidateState) publishedPhase() registry.Phase {
 	return phases[s.phase].published
 }
 
-// awaitsLoad reports whether a call would find the holder without its state.
-func (s *keptState) awaitsLoad() bool { return s.stage == loading || s.lacksState }
+// isWithoutState reports whether a call would find the holder without its state.
+func (s *keptState) isWithoutState() bool {
+	return s.stage == loading || s.stage >= saving || s.lacksState
+}
 
 // keeperOf returns c's session if its state follows the election of c, and otherwise nil.
 func (m *Machine) keeperOf(c *candidate) *keeper {
@@ -86,7 +88,7 @@ func (m *Machine) applyKeptState(c *candidate) {
 	m.keepers.markDue(c.entry.Session)
 	holder := c.list.Holder()
 	c.next.Phase = c.publishedPhase()
-	c.next.AwaitsLoad = c.awaitsLoad()
+	c.next.WithoutState = c.isWithoutState()
 	k := m.keeperOf(c)
 	// An instance that is reconnecting has no session, but still has its state.
 	c.next.KeepsState = k != nil || (c.next.Away && c.next.KeepsState)
@@ -211,6 +213,7 @@ func (m *Machine) advanceSave(c *candidate, next handoverPlan, due bool) {
 
 func (m *Machine) enterSaving(c *candidate) {
 	c.stage = saving
+	c.next.WithoutState = true
 	c.stageEndsAt = m.now.Add(c.finishWithin())
 	m.keepers.bySession[c.entry.Session].term = 0
 }

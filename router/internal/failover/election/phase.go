@@ -73,7 +73,7 @@ func (m *Machine) enter(c *candidate, to Phase) {
 		c.keptState = keptState{}
 	}
 	c.next.Phase = c.publishedPhase()
-	c.next.AwaitsLoad = c.awaitsLoad()
+	c.next.WithoutState = c.isWithoutState()
 	c.handoverPending = c.stage != stateless && phases[to].handsOver
 	c.next.Saving = false
 	c.next.Heir = 0

@@ -38,6 +38,8 @@ func TestStateSurvivesRareCoincidences(t *testing.T) {
 		"another instance already claims the merged service":          9200113,
 		"a standby wins the merge of one instance's services":         9300091,
 		"an instance calls its own service before its load has ended": 9200289,
+		"a call that outlasts the handover calls during the save":     9800422,
+		"an instance stands in while its state is refused":            9600143,
 	} {
 		t.Run(name, func(t *testing.T) { runServicesOfSeed(t, seed) })
 	}

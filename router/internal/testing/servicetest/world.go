@@ -75,8 +75,8 @@ type World struct {
 	database database
 	// hadRefusal is true once the state of an instance has been refused. Such an instance comes after all others.
 	hadRefusal bool
-	callers  [2]*session
-	sessions int
+	callers    [2]*session
+	sessions   int
 	// open has the calls without an answer.
 	open map[*call]bool
 	// servedBy has, by procedure, the session that got its first call.

@@ -31,7 +31,7 @@ func (m *Machine) ownsItsSlots(until time.Time) bool {
 // hasOpenRequests reports whether a request of a client or of another router, or a change of the registry, is unfinished.
 func (m *Machine) hasOpenRequests() bool {
 	open := len(m.pendingRegistrations) + len(m.confirmations) + len(m.blockedRegistrations.queues) +
-		len(m.queuedRegisterRequests) + len(m.postponedRegisterRequests) + len(m.conflicts)
+		len(m.queuedRegisterRequests) + len(m.postponedRegisterRequests) + len(m.conflicts) + len(m.nextRefreshCallbacks)
 	return open > 0 || m.currentRefresh != nil || m.Own.Flushed != m.Own.Version
 }
 

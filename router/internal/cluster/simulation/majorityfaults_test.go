@@ -33,6 +33,15 @@ func TestSimulationOfMajorityKeepsItsPromisesAndCostsNoMore(t *testing.T) {
 	}
 }
 
+// With this seed, a tick asks for a refresh after it has sent the probes that were due.
+func TestRouterDoesNotRestBeforeItHasSentTheProbeOfARefresh(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	t.Parallel()
+	eachSeed(t, []uint64{9800467}, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		return runReplacedCallees(t, seed, options...)
+	})
+}
+
 // withMajorityLoad returns a simOption for three or five routers in Majority mode, whose load is on a few procedures.
 func withMajorityLoad(faults simFaults, uris ...string) simOption {
 	return func(w *simCluster) {

@@ -258,7 +258,10 @@ func (w *simCluster) reportSlowLinkSilent(l *simLink) {
 		l.reportSilence()
 		l.from.later(w.net.randomDuration(0, 100*time.Millisecond), func() {
 			if l.from.links[l.to.id] == l && !l.masked {
-				l.good, l.rev.good = w.net.now, w.net.now
+				if !l.good.IsZero() { // a link with another fault stays bad
+					l.good = w.net.now
+					l.rev.good = w.net.now
+				}
 				l.from.step(func(m *control.Machine) { m.SetLinkSilent(l.to.id, false) })
 			}
 		})

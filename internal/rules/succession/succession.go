@@ -32,7 +32,7 @@ type Instance struct {
 	// decides which of several equal instances becomes active. The instance keeps its Position when it reconnects.
 	Stamp, Position uint64
 	Health          Health
-	// Failing is true while the instance backs off after failures of its load or its job.
+	// Failing is true while the instance backs off after failures of its load or its job, or its state is refused.
 	Failing bool
 	// Incomplete is true if another, at least equally healthy instance has registered more of the required procedures. The
 	// procedures that the manifest lists are compared first, then those that the latest active instance served.

@@ -113,7 +113,7 @@ type Standing struct {
 	// Paused is true while a handover waits for this procedure's open calls, and the active instance still serves its other
 	// procedures. New calls wait as in phase Finishing.
 	Paused bool `cbor:"34,keyasint,omitempty"`
-	// Failing is true while the instance backs off after failures of its load or its job.
+	// Failing is true while the instance backs off after failures of its load or its job, or its state is refused.
 	Failing bool `cbor:"50,keyasint,omitempty"`
 	// KeepsState is true if the instance loads and saves state. KeepsEvents is true once it has been told to keep its events,
 	// because it is the Heir of the active callee.

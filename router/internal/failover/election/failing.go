@@ -18,7 +18,7 @@ type backOff struct {
 	// yieldsForFailure is true while a handover is due because the holder is failing. Its next attempt does not end that
 	// handover, which may have to wait for long calls.
 	yieldsForFailure bool
-	// loadHasFailed is true if the candidate is failing because of its load.
+	// loadHasFailed is true if the candidate is failing because its load has failed, or its state is refused.
 	loadHasFailed bool
 }
 

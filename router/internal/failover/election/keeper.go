@@ -18,8 +18,8 @@ import (
 const (
 	noElectionText = "while_active needs an election: declare a procedure of this service in a WampService, or in a " +
 		"WampProcedure with failover, whose invoke is single, first or last"
-	poolText = "while_active needs one active instance, and this service is a pool: declare its WampService with " +
-		"invoke: first, or keep the state in a database"
+	poolText = "while_active needs one active instance, and the service of %s is a pool: declare all procedures in one " +
+		"WampService with invoke: first, or keep the state in a database"
 	severalElectionsText = "while_active needs one active instance, and %s and %s fail over separately: declare them in one WampService"
 )
 
@@ -110,7 +110,7 @@ func (m *Machine) findStateProcedure(session wamp.ID, k *keeper) {
 		case d == nil || d.Failover == nil || !m.mayRegister(session, procedure):
 		case isPoolPolicy(d.Invoke):
 			if d.Service != "" {
-				k.refusal = poolText
+				k.refusal = fmt.Sprintf(poolText, procedure.URI)
 				k.procedure = Key{}
 				return
 			}

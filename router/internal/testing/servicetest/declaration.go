@@ -68,6 +68,21 @@ func (d declaration) proceduresOf(home string) (uris []string) {
 	return uris
 }
 
+// hasOneElection reports whether those of uris that are among procedures fail over together. All must be declared.
+func (d declaration) hasOneElection(uris []string) bool {
+	elections := map[string]bool{}
+	for i, uri := range procedures {
+		switch {
+		case !slices.Contains(uris, uri):
+		case d.homes[i] == wampProcedure:
+			elections[uri] = true
+		default:
+			elections[d.homes[i]] = true
+		}
+	}
+	return len(elections) == 1
+}
+
 // services returns the names of the WampServices.
 func (d declaration) services() []string {
 	return slices.DeleteFunc(slices.Clone(serviceNames), func(name string) bool { return !slices.Contains(d.homes, name) })

@@ -58,6 +58,11 @@ func (w *World) Judge() {
 	for _, c := range slices.SortedFunc(maps.Keys(w.open), func(a, b *call) int { return cmp.Compare(a.sent, b.sent) }) {
 		w.driver.Failf("P5: %v has no answer", c)
 	}
+	for _, p := range w.scenario.programs {
+		if w.instances[p.name].isRefused() && w.declared.hasOneElection(p.uris) {
+			w.driver.Failf("(at rest) the state of %s is refused, although its procedures have one election", p.name)
+		}
+	}
 	if w.scenario.hasIncomplete() && slices.ContainsFunc(slices.Collect(maps.Values(w.instances)), (*instance).isRefused) {
 		return // the instances with all procedures cannot serve
 	}

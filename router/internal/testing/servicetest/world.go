@@ -255,7 +255,7 @@ func (w *World) faultless() bool { return w.scenario.Kind < Crashes }
 
 // answersAllCalls reports whether nothing fails, and no incomplete instance can have replaced one whose state was refused.
 func (w *World) answersAllCalls() bool {
-	return w.faultless() && !(w.hadRefusal && w.scenario.hasIncomplete())
+	return w.faultless() && (!w.hadRefusal || !w.scenario.hasIncomplete())
 }
 
 func (w *World) startCaller(i int) {

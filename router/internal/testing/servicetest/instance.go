@@ -137,7 +137,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
-	i.useState(uri, term, true)
+	i.useState(term, true)
 	if term > i.term {
 		i.term = term
 		w.restartWaits(i, uri)

@@ -102,7 +102,7 @@ func (j *job) begin(term uint64, until time.Duration) {
 	w := j.instance.w
 	w.Stats["job"]++
 	w.driver.Logf("%v begins the job of %s in term %d", j.instance, j.uri, term)
-	j.instance.useState(j.uri, term, false)
+	j.instance.useState(term, false)
 	j.work = j.instance.newWork(j.uri, term)
 	j.work.Job = true
 	j.work.Life.To = until

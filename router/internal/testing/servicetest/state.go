@@ -119,8 +119,8 @@ func (i *instance) performStateStep(notice wampext.StateNotice) {
 	i.call(wampext.ReportStateProcedure, []any{string(notice.Step)}, map[string]any{"term": notice.Term}, func(*wamp.Message) {})
 }
 
-// useState checks that a call or job of uri, which begins in term, finds the state of that term. It counts a call.
-func (i *instance) useState(uri string, term uint64, isCall bool) {
+// useState checks that a call or job, which begins in term, finds the state of that term. It counts a call.
+func (i *instance) useState(term uint64, isCall bool) {
 	if !i.keepsState() || (isCall && i.isRefused()) {
 		return
 	}

@@ -253,7 +253,15 @@ func (w *simCluster) mustHaveKnownTurn(a, b *simTurn) bool {
 func (w *simCluster) hasSurvivingWitness(first, later *simTurn) bool {
 	end := later.dealt
 	if first.by.dead && first.by.died.Before(end) {
-		end = first.by.died
+		// After a split an owner announces only the epochs that it still has.
+		end = first.dealt
+		for _, turns := range w.turns {
+			for _, t := range turns {
+				if t.by == first.by && t.Epoch == first.Epoch {
+					end = maxTime(end, t.dealt)
+				}
+			}
+		}
 	}
 	return slices.ContainsFunc(w.net.nodes, func(n *simNode) bool {
 		return n != first.by && !n.served.IsZero() && n.served.Before(first.dealt) && (!n.dead || n.died.After(later.dealt)) &&

@@ -284,7 +284,7 @@ func (r *run) crossed(earlier, later *call) bool {
 		return false
 	}
 	waited := span{earlier.life.from, earlier.invocations[0].life.from}
-	leaves := slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
+	leaves := r.newCalleeLeft(earlier, waited) || slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
 		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited) || r.routerKilled(reg.callee, waited)
 	})
 	if r.cluster.Size() == 1 {

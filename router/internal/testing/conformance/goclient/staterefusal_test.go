@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// separateReset gives com.admin.reset an election of its own, in which it could be active while the state is not loaded.
+// separateReset is a WampProcedure that makes com.admin.reset fail over separately from the WampService billing.
 const separateReset = `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampProcedure

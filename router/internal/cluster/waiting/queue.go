@@ -156,7 +156,7 @@ func (q *Queue) collectPatternCalls() bool {
 // if the work budget of Machine.Step runs out first.
 func (q *Queue) routeAll() bool {
 	for {
-		// A pass must not end with the budget. Each Step would repeat the pass, and none would get to the work after it.
+		// End the pass only while budget is left. Otherwise each Step would repeat the pass, and never exchange credits.
 		if !q.sortRerouted() || q.m.workLeft <= 0 {
 			return false
 		}

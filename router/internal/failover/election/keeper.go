@@ -117,7 +117,7 @@ func (m *Machine) findStateProcedure(session wamp.ID, k *keeper) {
 		case k.refusal != "":
 			k.procedure = procedure
 			k.refusal = ""
-		case m.electionOf(procedure) != m.electionOf(k.procedure):
+		case m.declaredElectionOf(procedure) != m.declaredElectionOf(k.procedure):
 			k.refusal = fmt.Sprintf(severalElectionsText, k.procedure.URI, procedure.URI)
 			k.procedure = Key{}
 			return
@@ -125,8 +125,8 @@ func (m *Machine) findStateProcedure(session wamp.ID, k *keeper) {
 	}
 }
 
-// electionOf returns the service in which procedure is declared, or else procedure.
-func (m *Machine) electionOf(procedure Key) Key {
+// declaredElectionOf returns the service in which procedure is declared, or else procedure.
+func (m *Machine) declaredElectionOf(procedure Key) Key {
 	service, _ := m.declaredIn(procedure)
 	return cmp.Or(service, procedure)
 }
@@ -216,7 +216,7 @@ func (m *Machine) DelaysDeparture(session wamp.ID, commit bool) bool {
 	return false
 }
 
-// isStateRefused reports whether a session keeps state, which no election can follow.
+// isStateRefused reports whether a session keeps state, but its procedures do not have exactly one active instance.
 func (m *Machine) isStateRefused(session wamp.ID) bool {
 	k := m.keepers.bySession[session]
 	return k != nil && k.refusal != ""
@@ -338,7 +338,7 @@ func (m *Machine) noticeFor(session wamp.ID, k *keeper) wampext.StateNotice {
 func (m *Machine) servesWithoutState(session wamp.ID, k *keeper) bool {
 	return slices.ContainsFunc(k.procedures, func(procedure Key) bool {
 		active := m.list(procedure).ActiveCandidate()
-		return active != nil && active.Session == session && m.electionOf(procedure) == m.electionOf(k.procedure)
+		return active != nil && active.Session == session && m.declaredElectionOf(procedure) == m.declaredElectionOf(k.procedure)
 	})
 }
 

@@ -113,8 +113,8 @@ func (m *Machine) beginLoad(c *candidate) {
 	c.keptState = keptState{stage: loading, currentSince: k.currentSince, electedVersion: m.host.Version() + 1}
 }
 
-// hasMisplacedState reports whether an edit has made the state of the holder c follow another procedure, or none, or for
-// the first time the election of c.
+// hasMisplacedState reports whether an edit has changed the procedure that the state of the holder c follows. That includes
+// the beginning and the end of a refusal.
 func (m *Machine) hasMisplacedState(c *candidate) bool {
 	k := m.keepers.bySession[c.entry.Session]
 	return k != nil && (c.stage != stateless || m.keeperOf(c) != nil) && k.procedure != c.next.StateProcedure
